@@ -184,3 +184,29 @@ test('the console shows owners, and its team menu limits lists and writes', asyn
   await page.getByRole('dialog').getByRole('button', { name: 'Start' }).click()
   expect((await sent).headers()['x-celeriac-team']).toBe('growth')
 })
+
+test("a private team's files are closed to the paths of others, and the console says why it shows nothing", async () => {
+  const [{ id }] = (await risk.json('GET', '/api/v1/runs?dag=ledger')).items
+  const { uri } = await risk.json('GET', `/api/v1/runs/${id}/operators/step/outputs/0`)
+  expect((await inProcessCli(platform, 'teams', 'add', 'risk', '--private')).code).toBe(0)
+  await inProcessCli(platform, 'teams', 'add', 'risk')
+  expect((await inProcessCli(platform, 'teams', 'list')).stdout).toContain('risk (private)')
+
+  const byPath = single('by-path', { algo_name: 'read_file', params: { uri: `${uri}/data.parquet` } })
+  for (const answer of [
+    await post(growth, 'dags/validate/data?code=true', byPath),
+    await growth.waitFor((await growth.submit(byPath)).id, ['failed']),
+  ])
+    expect(JSON.stringify(answer)).toContain('while a team is private')
+  await risk.json('POST', '/api/v1/models/churn/predict', '{"rows":[{"age":3}]}')
+  await risk.waitFor(
+    (await risk.json('POST', '/api/v1/models/churn/batch-predict', '{"dataset":7}')).run_id,
+    ['succeeded'],
+  )
+
+  const browser = await startBrowser()
+  onTestFinished(() => browser.close())
+  const console = await Console.open(browser, { server: growth.url, token: growth.token })
+  for (const path of [`/runs/${id}`, '/dags/nightly', '/datasets/7', '/models/churn'])
+    await (await console.goto(path)).getByText('only its members may read it').first().waitFor()
+})

@@ -11,7 +11,7 @@ export async function checkDefaultTeam(api: ApiClient, dag: string): Promise<voi
     }
   }
   await requireOwner(undefined)
-  await api.json('PUT', '/api/v1/teams/growth')
+  await api.json('PUT', '/api/v1/teams/growth', '{"private":true}')
   await requireOwner('default')
   const user = JSON.stringify({ username: 'growth-editor', password: 'a long dummy password' })
   await api.json('POST', '/api/v1/users', user)

@@ -40,8 +40,15 @@ LANGUAGE plpgsql
 AS $$
 BEGIN
 	NEW.datasets := NEW.datasets || coalesce((
-		SELECT jsonb_object_agg(k, pin_model(substr(k, length('model:') + 1)))
-		FROM jsonb_object_keys(NEW.datasets) k WHERE k LIKE 'model:%'
+		SELECT jsonb_object_agg(k, CASE
+			-- A private team may have taken the name while the run waited.
+			WHEN (
+				SELECT t.is_private AND t.name <> (SELECT d.team FROM dags d WHERE d.id = NEW.dag_id)
+				FROM teams t WHERE t.name = (SELECT m.team FROM models m WHERE m.name = pin ->> 'name')
+			) THEN '{"problem": "belonged to a private team"}'::jsonb
+			ELSE pin
+		END)
+		FROM jsonb_object_keys(NEW.datasets) k, pin_model(substr(k, length('model:') + 1)) pin WHERE k LIKE 'model:%'
 	), '{}');
 	RETURN NEW;
 END

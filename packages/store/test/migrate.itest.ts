@@ -150,3 +150,26 @@ test('the owner of a database migrates and uses it without superuser rights', as
     await sql(`drop role ${name}`)
   }
 })
+
+test('while a team is private, older releases find a breaking migration, and this one does not', async () => {
+  const { url, sql } = await setup(true)
+  const store = createPgStore({ url })
+  await store.start()
+  const countUnknown = async () =>
+    (await sql("select name from schema_migrations where kind = 'breaking'")).filter(
+      ({ name }) => !names.includes(name),
+    ).length
+  try {
+    for (const team of ['risk', 'legal']) {
+      await store.createTeam(team)
+      await store.setTeamPrivate(team, true)
+    }
+    await store.setTeamPrivate('risk', false)
+    expect(await countUnknown()).toBe(1)
+    expect(await migrationStatus({ url })).toMatchObject({ state: 'current' })
+    await store.deleteTeam('legal')
+    expect(await countUnknown()).toBe(0)
+  } finally {
+    await store.stop()
+  }
+})

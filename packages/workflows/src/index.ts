@@ -103,6 +103,7 @@ export {
   requireRunOwner,
   type GuardDeps,
 } from './teams/admit-writes.ts'
+export { requireReader, requireUsable, type ReaderDeps } from './teams/admit-reads.ts'
 export { moveObjects, notFoundCodes } from './teams/move-objects.ts'
 export { taskQueueOf, type UseDeps } from './teams/plan-uses.ts'
 export { TeamGuard } from './teams/team-guard.ts'

@@ -9,8 +9,8 @@ import { oneLine } from '../output/legible.ts'
 
 type MoveFlags = RemoteFlags & Partial<Record<OwnedKind, readonly string[]>>
 
-const describeTeam = ({ name, members = [] }: TeamView): string[] => [
-  name,
+const describeTeam = ({ name, private: isPrivate, members = [] }: TeamView): string[] => [
+  isPrivate ? `${name} (private)` : name,
   ...(name === defaultTeam ? ['  every user, with their own role'] : []),
   ...members.map(({ username, role, sso }) => `  ${username}: ${role}${sso ? ', from single sign-on' : ''}`),
 ]
@@ -32,15 +32,24 @@ export const teamCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, list, () => list.items.flatMap(describeTeam))
     })
 
-  change('add', 'add a team; from the second team on, only owners can write', { json: 'team' })
-    .examples('celeriac teams add risk')
-    .action(async (name: string, flags: RemoteFlags) => {
-      const team = await (await connect(flags)).addTeam(name)
+  change('add', 'add a team, or change its privacy; from the second team on, only owners can write', {
+    json: 'team',
+  })
+    .examples('celeriac teams add risk', 'celeriac teams add risk --private')
+    .option('--private', 'let only its members read its data; upgrade every scheduler and worker first')
+    .option('--no-private', 'let everyone read its data again')
+    .action(async (name: string, flags: RemoteFlags & { readonly private?: boolean }) => {
+      const team = await (await connect(flags)).addTeam(name, { private: flags.private })
+      if (flags.private && !team.private)
+        throw usageFault(
+          `the team ${name} is not private, because this scheduler is too old; upgrade it, and try again`,
+        )
       printResult(
         io,
         flags,
         team,
-        () => `the team ${name} is ready; add members with: celeriac teams grant ${name} USER editor`,
+        () =>
+          `the ${team.private ? 'private ' : ''}team ${name} is ready; add members with: celeriac teams grant ${name} USER editor`,
       )
     })
 

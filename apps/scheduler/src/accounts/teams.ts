@@ -1,24 +1,35 @@
 import { teamHeader } from '@celeriac/contracts'
-import { AppError, defaultTeam, type Clock, type TeamRole, type TeamStore } from '@celeriac/core'
+import {
+  AppError,
+  defaultTeam,
+  type Clock,
+  type TeamRole,
+  type TeamStore,
+  type Privacy,
+} from '@celeriac/core'
 import { Loop, type Logger, type Service } from '@celeriac/runtime'
 import { TeamGuard } from '@celeriac/workflows'
 import type { IncomingHttpHeaders } from 'node:http'
-import { roleOf, type Caller } from '../http/caller.ts'
+import { roleOf, type Caller, mayReadPrivateTeam } from '../http/caller.ts'
 import { believedMs, type TokenCache } from './token-cache.ts'
 
+const noPrivacy: Privacy = { privateTeams: [], owners: [] }
+
 interface TeamsDeps {
-  readonly store: Pick<TeamStore, 'listTeams'>
+  readonly store: Pick<TeamStore, 'listTeams' | 'readPrivacy' | 'findOwners'>
   readonly clock: Clock
   readonly logger: Logger
   readonly cache: TokenCache
 }
 
-/** Keeps the names of the teams in memory, so that an installation with one team pays no query for them. */
+/** Keeps the teams and their privacy in memory, so that neither predictions nor installations with one team pay a query for them. */
 export class Teams implements Service {
   readonly name = 'teams'
   readonly #deps: TeamsDeps
   readonly #loop = new Loop()
   #names: readonly string[] = [defaultTeam]
+  #privacy = noPrivacy
+  #modelOwners = new Map<string, string>()
   #lastBegun = 0
   #lastTaken = 0
 
@@ -28,6 +39,10 @@ export class Teams implements Service {
 
   get names(): readonly string[] {
     return this.#names
+  }
+
+  get privateNames(): readonly string[] {
+    return this.#privacy.privateTeams
   }
 
   get areSeveral(): boolean {
@@ -69,6 +84,35 @@ export class Teams implements Service {
     return this.#names.map((team) => ({ team, role: roleOf(caller, team) }))
   }
 
+  listHidden(caller: Caller | null): string[] {
+    return this.privateNames.filter((team) => caller === null || !mayReadPrivateTeam(caller, team))
+  }
+
+  listReadable(caller: Caller): (TeamRole & { readonly private?: true })[] {
+    return this.rolesOf(caller).flatMap((each) =>
+      !this.privateNames.includes(each.team)
+        ? [each]
+        : mayReadPrivateTeam(caller, each.team)
+          ? [{ ...each, private: true as const }]
+          : [],
+    )
+  }
+
+  listQueues(privateTeams: readonly string[]): string[] {
+    return this.#privacy.owners.flatMap(({ kind, name, team }) =>
+      kind === 'queue' && privateTeams.includes(team) ? name : [],
+    )
+  }
+
+  /** Only a model that is newer than the last reading costs a query. It must not count as open until the next one. */
+  async findModelOwner(name: string): Promise<string | undefined> {
+    const owners = this.#modelOwners
+    if (!owners.has(name))
+      for (const { team } of await this.#deps.store.findOwners([{ kind: 'model', name }]))
+        owners.set(name, team)
+    return owners.get(name)
+  }
+
   /** Throws NOT_FOUND_TEAM. */
   async openGuard(caller: Caller, headers: IncomingHttpHeaders): Promise<TeamGuard> {
     const chosen = headers[teamHeader]?.toString()
@@ -80,8 +124,13 @@ export class Teams implements Service {
   async #read(): Promise<void> {
     const reading = ++this.#lastBegun
     const names = await this.#deps.store.listTeams()
+    const privacy = names.length > 1 ? await this.#deps.store.readPrivacy() : noPrivacy
     if (reading < this.#lastTaken) return
     this.#lastTaken = reading
     this.#names = names
+    this.#privacy = privacy
+    this.#modelOwners = new Map(
+      privacy.owners.filter(({ kind }) => kind === 'model').map(({ name, team }) => [name, team]),
+    )
   }
 }

@@ -44,7 +44,7 @@ export const callerView = (caller: Caller, teams: Teams): CallerView => ({
   role: caller.role,
   scopes: usableScopes(caller),
   token: caller.token && tokenView(caller.token),
-  ...(teams.areSeveral && { teams: teams.rolesOf(caller) }),
+  ...(teams.areSeveral && { teams: teams.listReadable(caller) }),
 })
 
 export const auditView = ({ actor, ...entry }: AuditEntry): AuditEntryView => ({

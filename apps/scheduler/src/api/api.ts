@@ -72,7 +72,8 @@ export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
     const { stream } = answered
     if (stream === undefined || caller === null) return sendAnswer(answered, exchange)
     // It may last longer than the right to it.
-    const guard = { pass: () => pass(request, route.access, match), clock: deps.clock }
+    const passAgain = () => pass(request, route.access, match).then(answered.recheck)
+    const guard = { pass: passAgain, clock: deps.clock }
     await sendAnswer({ ...answered, stream: guardedStream(stream, guard) }, exchange)
   }
 

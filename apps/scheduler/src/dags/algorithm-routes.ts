@@ -26,6 +26,7 @@ const exampleAlgorithm = {
 export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
   defineRoute('GET /api/v1/algorithms', {
     operationId: 'listAlgorithms',
+    reads: 'shared',
     summary: 'The manifests of all algorithms: ports, parameters with defaults, names.',
     access: 'viewer',
     query: algorithmsQuerySchema,
@@ -47,6 +48,7 @@ export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
   }),
   defineRoute('GET /api/v1/algorithms/validators.js', {
     operationId: 'getAlgorithmValidators',
+    reads: 'shared',
     summary: 'The compiled parameter schemas, for the console. The content may change in any release.',
     access: 'viewer',
     answers: { 200: { description: 'A JavaScript module', contentType: 'text/javascript' } },

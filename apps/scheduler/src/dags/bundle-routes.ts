@@ -32,6 +32,7 @@ const exampleFiles = { 'steps/clean.py': 'def run(inputs, params):\n    return i
 export const bundleRoutes: readonly Route<BundleDeps>[] = [
   defineRoute('POST /api/v1/bundles', {
     operationId: 'uploadBundle',
+    reads: 'shared',
     summary: 'Stores the files of Python operators; the same files again give the same id.',
     description: `A bundle has up to ${maxBundleFiles} files and ${maxBundleBytes / 1_048_576} MiB of JSON. A new one needs the role that \`CELERIAC_CODE_ROLE\` names.`,
     access: 'editor',
@@ -69,6 +70,7 @@ export const bundleRoutes: readonly Route<BundleDeps>[] = [
   }),
   defineRoute('GET /api/v1/bundles/{id}', {
     operationId: 'getBundle',
+    reads: 'shared',
     summary: 'The files of a bundle.',
     access: 'viewer',
     params: z.object({ id: bundleIdSchema.describe('The SHA-256 that the upload returned.') }),

@@ -57,6 +57,7 @@ const exampleReplaced = { version: 1, author: 'sales-editor', origin: exampleOri
 export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
   defineRoute('POST /api/v1/applies', {
     operationId: 'applyDags',
+    reads: 'in_handler',
     summary: 'Checks the documents of a project together, and publishes all of them or none.',
     description: 'Their order does not matter. A request without documents archives nothing.',
     access: 'editor',

@@ -58,6 +58,7 @@ const exampleOperators = [{ id: 'read', state: 'previewed', reason: null, output
 export const dagRoutes: readonly Route<DagDeps>[] = [
   defineRoute('POST /api/v1/dags', {
     operationId: 'registerDag',
+    reads: 'in_handler',
     summary:
       'Publishes a DAG document as an immutable version; the same content again gives the same version.',
     description:
@@ -116,6 +117,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('POST /api/v1/dags/validate', {
     operationId: 'validateDag',
+    reads: 'in_handler',
     summary: 'Checks a DAG document and lists every problem; stores nothing.',
     access: 'viewer',
     ownership: 'unowned',
@@ -130,6 +132,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('POST /api/v1/dags/validate/data', {
     operationId: 'previewDag',
+    reads: 'in_handler',
     summary: 'Checks a DAG document by running it on a sample of rows; stores and changes nothing.',
     description:
       'A worker runs the operators that have no side effects, for up to 30 seconds. The audit log records the connections and queries.',
@@ -160,6 +163,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('GET /api/v1/dags', {
     operationId: 'listDags',
+    reads: 'filtered',
     summary: 'Lists DAGs with their newest version, newest first.',
     access: 'viewer',
     showsOwner: ({ name }) => ['dag', name],
@@ -169,6 +173,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('GET /api/v1/dags/{id}', {
     operationId: 'getDag',
+    reads: 'dag',
     summary: 'The newest version of a DAG, by id or name.',
     access: 'viewer',
     showsOwner: ({ name }) => ['dag', name],
@@ -184,6 +189,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('GET /api/v1/dags/{id}/versions', {
     operationId: 'listDagVersions',
+    reads: 'dag',
     summary: 'Lists the versions of a DAG, by id or name, newest first.',
     access: 'viewer',
     params: dagParams,
@@ -204,6 +210,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('GET /api/v1/dags/{id}/versions/{version}', {
     operationId: 'getDagVersion',
+    reads: 'dag',
     summary: 'One version of a DAG, by id or name.',
     access: 'viewer',
     showsOwner: ({ name }) => ['dag', name],
@@ -218,6 +225,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   defineRoute('POST /api/v1/dags/validate/columns', {
     // `/dags/columns` is the address of a DAG with that name.
     operationId: 'findColumns',
+    reads: 'in_handler',
     summary: 'The columns at the table ports of one operator of a document; nothing is run or stored.',
     description: 'The document may be unfinished: missing parameters and edges are allowed.',
     access: 'viewer',

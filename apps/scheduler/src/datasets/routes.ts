@@ -41,6 +41,7 @@ export interface DatasetDeps extends ReceiveDeps {
 export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   defineRoute('POST /api/v1/datasets', {
     operationId: 'uploadDataset',
+    reads: 'in_handler',
     summary:
       'Uploads a table: CSV, TSV, xlsx, JSON lines, a JSON array or Parquet, optionally compressed with gzip or zip. The response says how it was read.',
     access: 'editor',
@@ -80,6 +81,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('GET /api/v1/datasets', {
     operationId: 'listDatasets',
+    reads: 'filtered',
     summary: 'Lists data sets, newest first.',
     access: 'viewer',
     needsTeam: true,
@@ -93,6 +95,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('GET /api/v1/datasets/{id}', {
     operationId: 'getDataset',
+    reads: 'dataset',
     summary: 'A data set: where it is, its size and its columns.',
     access: 'viewer',
     needsTeam: true,
@@ -108,6 +111,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('GET /api/v1/datasets/{id}/preview', {
     operationId: 'previewDataset',
+    reads: 'dataset',
     summary: 'The first rows of a data set, and what its columns hold: frequent values, histograms.',
     access: 'viewer',
     needsTeam: true,
@@ -156,6 +160,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('GET /api/v1/datasets/{id}/readers', {
     operationId: 'getDatasetReaders',
+    reads: 'dataset',
     summary: 'The DAGs and schedules that read a data set.',
     access: 'viewer',
     needsTeam: true,
@@ -170,6 +175,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('DELETE /api/v1/datasets/{id}', {
     operationId: 'deleteDataset',
+    reads: 'dataset',
     summary: 'Removes a data set. Its file is kept while another data set or a run uses it.',
     access: 'editor',
     ownership: 'in_handler',

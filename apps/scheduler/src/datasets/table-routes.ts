@@ -34,6 +34,7 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
   defineRoute('GET /api/v1/datasets/{id}/rows', {
     ...shared,
     operationId: 'getDatasetRows',
+    reads: 'dataset',
     summary: 'A page of the rows of a data set, optionally sorted and filtered.',
     query: tableRowsQuerySchema,
     answers: { 200: { description: 'The rows', schema: tableRowsSchema } },
@@ -58,6 +59,7 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
   defineRoute('GET /api/v1/datasets/{id}/chart', {
     ...shared,
     operationId: 'getDatasetChart',
+    reads: 'dataset',
     summary: 'A chart of one or two columns of a data set, over all rows that match the filter.',
     query: tableChartQuerySchema,
     answers: { 200: { description: 'The chart', schema: tableChartSchema } },
@@ -83,6 +85,7 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
   defineRoute('GET /api/v1/datasets/{id}/export', {
     ...shared,
     operationId: 'exportDataset',
+    reads: 'dataset',
     summary: 'Prepares the download of a data set without sending it.',
     description: exportDescription,
     query: tableExportQuerySchema,
@@ -98,6 +101,7 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
   defineRoute('GET /api/v1/datasets/{id}/download', {
     ...shared,
     operationId: 'downloadDataset',
+    reads: 'dataset',
     summary: 'A data set as a CSV, Excel or Parquet file, optionally sorted and filtered.',
     query: tableExportQuerySchema,
     answers: {

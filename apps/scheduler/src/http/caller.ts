@@ -9,6 +9,7 @@ import {
   type UserRecord,
   type TeamRole,
   type Role,
+  mayUse,
 } from '@celeriac/core'
 import { tokenScopes } from '@celeriac/core'
 
@@ -48,6 +49,17 @@ export function roleOf(
   const mayAdminister =
     token.team === undefined && token.scopes.includes('admin') && roleIn(defaultTeam) === 'admin'
   return mayAdminister ? 'admin' : 'viewer'
+}
+
+/** An API token reads only its own team. One without a team that cannot write reads all teams of its owner. */
+export function mayReadPrivateTeam(caller: Caller, team: string): boolean {
+  const { user, token, memberships = [] } = caller
+  const isMember = memberships.some((each) => each.team === team)
+  const mayOwnerRead = isMember || (user?.role ?? 'admin') === 'admin'
+  // A prediction token names its models, so its creator has shared them on purpose.
+  if (token?.kind !== 'api' || token.models !== undefined || token.team === team) return mayOwnerRead
+  if (token.team !== undefined) return false
+  return mayUse(caller, 'admin') || (isMember && !mayUse(token, 'editor'))
 }
 
 /** Whose tokens a caller sees and ends: those of the user, or those of nobody. */

@@ -32,6 +32,14 @@ export type OwnershipRule =
   | 'unowned'
   | 'admin'
 
+/**
+ * How a route keeps the data of private teams from other callers. Most rules name the object in the URL, which
+ * `teams/read-rules.ts` checks before the handler. `filtered`: the handler's `store` and `history` leave those teams out of
+ * their lists. `in_handler`: the handler checks what it reads, as with `requireReader`. `shared`: it shows no team's data.
+ */
+export type ReadRule =
+  'dag' | 'run' | 'task' | 'schedule' | 'dataset' | 'model' | 'filtered' | 'in_handler' | 'shared'
+
 /** Names the owned object that an answer, or an item of its page, shows. */
 export type Identify = (
   view: Readonly<Record<string, unknown>>,
@@ -77,6 +85,8 @@ export interface RouteAnswer {
   /** The body is sent as JSON text inside of a JSON text: clients of the articles may want it so. */
   readonly isDoubleJson?: boolean
   readonly stream?: AsyncIterable<string | Uint8Array>
+  /** Rejects once the caller may no longer read the stream. */
+  readonly recheck?: (caller: Caller | null) => Promise<unknown>
   readonly headers?: Readonly<Record<string, string>>
 }
 
@@ -137,6 +147,8 @@ export interface RouteSpec<P, Q, B, D> {
   /** What the summary has no room for; Markdown. */
   readonly description?: string
   readonly access: Access
+  /** Required, unless the route has one of the other properties in `GuardedReads`. */
+  readonly reads?: ReadRule
   /** The route changes nothing but returns rows of data, so a token needs the scope `read` besides that of `access`. */
   readonly needsRead?: true
   /** The route changes nothing, but gets a `teamGuard` to find the data sets of the caller's team. */
@@ -190,6 +202,13 @@ interface WritingSpec {
   readonly audit: AuditSpec | 'in_handler' | 'no_change'
 }
 
+/** A prediction names its model already. An ownership check lets only editors of the team pass, and they are members. */
+type GuardedReads =
+  | { readonly reads: ReadRule }
+  | { readonly access: 'admin' | 'public' }
+  | { readonly predictionTokens: unknown }
+  | { readonly ownership: Exclude<OwnershipRule, 'unowned' | 'in_handler'> }
+
 type Method = 'get' | 'post' | 'put' | 'patch' | 'delete'
 
 /** A method and a path in OpenAPI form: `GET /api/v1/runs/{id}`. */
@@ -211,7 +230,9 @@ export interface BoundRoute extends Route<object> {
 /** Ties the schemas of a route to its handler's types. `D` comes from the type of the list that the route is in. */
 export function defineRoute<D, E extends Endpoint, P = undefined, Q = undefined, B = undefined>(
   endpoint: E,
-  spec: RouteSpec<P, Q, B, NoInfer<D>> & (E extends `GET ${string}` ? ReadingSpec : WritingSpec),
+  spec: RouteSpec<P, Q, B, NoInfer<D>> &
+    GuardedReads &
+    (E extends `GET ${string}` ? ReadingSpec : WritingSpec),
 ): Route<D> {
   const [method = '', path] = endpoint.split(' ')
   return { errors: [], ...spec, method: method.toLowerCase(), path } as unknown as Route<D>

@@ -57,6 +57,7 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('GET /api/auth/user', {
     operationId: 'userArticles',
+    reads: 'shared',
     summary: "Returns the owner of the request's token.",
     access: 'viewer',
     answers: { 200: { description: 'The user', schema: articlesUserSchema } },
@@ -66,6 +67,7 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/auth/login/', {
     operationId: 'renewArticlesToken',
+    reads: 'shared',
     summary: 'Issues another token to a logged-in user; both stay valid.',
     access: 'viewer',
     ownership: 'unowned',
@@ -80,6 +82,7 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/auth/logout/', {
     operationId: 'logoutArticles',
+    reads: 'shared',
     summary: 'Revokes the token that the request is sent with.',
     access: 'viewer',
     ownership: 'unowned',
@@ -93,6 +96,7 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/auth/logoutall/', {
     operationId: 'logoutAllArticles',
+    reads: 'shared',
     summary: "Ends all of the user's logins, including this one. API tokens stay valid.",
     access: 'viewer',
     ownership: 'unowned',

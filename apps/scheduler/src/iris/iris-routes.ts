@@ -31,6 +31,7 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
   defineRoute('GET /api/iris/', {
     ...list,
     operationId: 'listIris',
+    reads: 'shared',
     summary: 'All rows of the iris table, oldest first.',
     description: `Not paginated: the table holds at most ${maxIrisRows} rows.`,
     access: 'viewer',
@@ -63,6 +64,7 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
   defineRoute('GET /api/iris/{id}/', {
     ...one,
     operationId: 'getIris',
+    reads: 'shared',
     summary: 'A row of the iris table.',
     access: 'viewer',
     answers: { 200: theRow },

@@ -10,7 +10,7 @@ import {
 import { isAppError } from '@celeriac/core'
 import { jsonBody, maxJsonBytes } from '@celeriac/runtime/http'
 import { type PredictAnswer, type PredictQuery, questionBody } from '@celeriac/serving'
-import { runNotFound, type SubmissionDeps } from '@celeriac/workflows'
+import { runNotFound, type SubmissionDeps, requireReader } from '@celeriac/workflows'
 import { z } from 'zod'
 import { nameOf } from '../http/caller.ts'
 import { articlesForm } from './articles-form.ts'
@@ -66,6 +66,7 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
   }),
   defineRoute('GET /api/train', {
     operationId: 'getIrisTraining',
+    reads: 'in_handler',
     summary: 'Returns the state of a training task and, once it has succeeded, its rows and their clusters.',
     access: 'viewer',
     query: irisTrainQuerySchema,
@@ -76,6 +77,7 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
       requireRunId(id)
       const run = await deps.store.findRun(id)
       if (run === null) throw runNotFound(id)
+      await requireReader([{ kind: 'dag', name: run.dagId }], deps)
       return answerOf(200, await irisTrainingView(run, deps.artifacts), deps)
     },
   }),

@@ -47,6 +47,7 @@ const exampleDrift = {
 export const modelDriftRoutes: readonly Route<DriftDeps>[] = [
   defineRoute('GET /api/v1/models/{name}/versions/{version}/drift', {
     operationId: 'getModelDrift',
+    reads: 'model',
     summary: 'Compares the scores and inputs of the last 24 hours with the reference of a version.',
     description: [
       'Covers the predictions of all protocols and all schedulers. Counts of other schedulers arrive within about five',

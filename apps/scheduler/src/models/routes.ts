@@ -31,6 +31,7 @@ export interface ModelDeps {
 export const modelRoutes: readonly Route<ModelDeps>[] = [
   defineRoute('GET /api/v1/models', {
     operationId: 'listModels',
+    reads: 'filtered',
     summary: 'Lists model versions, newest first.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -42,6 +43,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}', {
     operationId: 'getModel',
+    reads: 'model',
     summary: 'A model version: by number, by alias, or the newest.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -55,6 +57,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/versions/{version}', {
     operationId: 'getModelVersion',
+    reads: 'model',
     summary: 'A model version with its lineage.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -67,6 +70,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/versions/{version}/download', {
     operationId: 'downloadModelVersion',
+    reads: 'model',
     summary: 'The files of a model version: description, model, transforms, scorer, sample.',
     description:
       'One folder, `<name>-<version>`. `model.joblib` is a pickle: load it only where you trust who trained it.',
@@ -91,6 +95,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/route', {
     operationId: 'getModelRoute',
+    reads: 'model',
     summary: "Returns the model's aliases, and how requests without a version are routed.",
     access: 'viewer',
     params: modelParams,
@@ -103,6 +108,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/changes', {
     operationId: 'listModelChanges',
+    reads: 'model',
     summary: "Lists a model's history, newest first.",
     access: 'viewer',
     params: modelParams,

@@ -20,6 +20,18 @@ const wording: Readonly<Record<NotifiedEvent, { readonly type: string; readonly 
 
 const maskText = (text: string): string => hideSecrets(maskKnownSecrets(text))
 
+/** All teams share the targets, so a private team's notice leaves out the texts that may quote its data. */
+export function hidePrivateTexts(run: NotifiedRun, team: string): NotifiedRun {
+  const message = `only the team ${team} may read this text`
+  const { operators, approval, firing } = run
+  return {
+    ...run,
+    operators: operators.map((each) => ({ ...each, message: each.message && message })),
+    ...(approval && { approval: { ...approval, question: approval.question && message } }),
+    ...(firing && { firing: { ...firing, message } }),
+  }
+}
+
 export function noticeOf(
   { id, runId, event, run, createdAt }: NotificationRecord,
   publicUrl: string | null,

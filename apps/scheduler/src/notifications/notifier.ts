@@ -5,21 +5,21 @@
  * Each target has a lane of its own, so a receiver that hangs holds up nobody else.
  */
 import type { NotificationTargetView } from '@celeriac/contracts'
-import { AppError, type NotificationRecord, type NotificationStore } from '@celeriac/core'
+import { AppError, type NotificationRecord, type NotificationStore, type TeamStore } from '@celeriac/core'
 import { Loop, newId, type Service, isOutage } from '@celeriac/runtime'
 import { setMaxListeners } from 'node:events'
 import { isDeepStrictEqual } from 'node:util'
 import type { SendDeps } from './channels/celery-task.ts'
 import { chooseFormat, findWebhookProblem } from './channels/webhook-formats.ts'
 import type { NotificationMetrics } from './metrics.ts'
-import { noticeOf, testNotice } from './notice.ts'
+import { noticeOf, testNotice, hidePrivateTexts } from './notice.ts'
 import { outcomeOf, type Refusal } from './outcome.ts'
 import { attemptLimitMs, sendNotice } from './send-notice.ts'
 import { defaultRulesOf, type NotificationSettings } from './settings.ts'
 import type { Target } from './targets.ts'
 
 export interface NotifierDeps extends SendDeps {
-  readonly store: NotificationStore
+  readonly store: NotificationStore & Pick<TeamStore, 'findDagOwner'>
   readonly settings: NotificationSettings
   readonly metrics: NotificationMetrics
 }
@@ -127,7 +127,9 @@ export class Notifier implements Service {
     const { store, settings, metrics, logger } = this.#deps
     const { id, runId, event, attempts } = claimed
     const target = this.#targets.get(claimed.target)
-    const notice = noticeOf(claimed, settings.publicUrl ?? null)
+    const owner = await store.findDagOwner(claimed.run.dag)
+    const run = owner?.isPrivate ? hidePrivateTexts(claimed.run, owner.team) : claimed.run
+    const notice = noticeOf({ ...claimed, run }, settings.publicUrl ?? null)
     const refusal =
       target === undefined ? unknownTarget : await sendNotice(target, notice, this.#deps, this.#loop.signal)
     const outcome = outcomeOf(refusal, attempts, Math.random())

@@ -37,6 +37,7 @@ const exampleNotification = {
 export const notificationRoutes: readonly Route<NotificationDeps>[] = [
   defineRoute('GET /api/v1/notifications', {
     operationId: 'listNotifications',
+    reads: 'filtered',
     summary: 'Lists notifications and their delivery status, newest first.',
     access: 'viewer',
     query: notificationQuerySchema,
@@ -68,6 +69,7 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
   }),
   defineRoute('GET /api/v1/notification-targets', {
     operationId: 'listNotificationTargets',
+    reads: 'shared',
     summary: 'Lists the targets that documents can use, without their addresses and secrets.',
     access: 'viewer',
     answers: { 200: { description: 'All targets', schema: notificationTargetListSchema } },

@@ -31,6 +31,7 @@ function describeItem(answer: object): JsonObject {
 export const attentionRoutes: readonly Route<AttentionDeps>[] = [
   defineRoute('GET /api/v1/attention', {
     operationId: 'getAttention',
+    reads: 'filtered',
     summary: 'Lists what needs a person, grouped by cause. Sources that cannot be read are named.',
     access: 'viewer',
     showsOwner: ({ kind, subject }) => [subjectKinds[kind as AttentionItem['kind']], subject],
@@ -52,6 +53,7 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
   }),
   defineRoute('PUT /api/v1/attention/{id}/acknowledgement', {
     operationId: 'acknowledgeItem',
+    reads: 'filtered',
     summary: 'Takes an item off the attention list. Failures that came after you read its id stay listed.',
     access: 'editor',
     ownership: 'in_handler',
@@ -85,6 +87,7 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
   }),
   defineRoute('DELETE /api/v1/attention/{id}/acknowledgement', {
     operationId: 'undoAcknowledgement',
+    reads: 'filtered',
     summary: 'Puts an acknowledged item back on the attention list.',
     access: 'editor',
     ownership: 'in_handler',

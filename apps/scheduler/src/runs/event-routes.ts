@@ -20,6 +20,7 @@ export interface RunEventDeps {
 export const runEventRoutes: readonly Route<RunEventDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/events', {
     operationId: 'watchRun',
+    reads: 'run',
     summary: "Streams a run's progress as Server-Sent Events.",
     description: [
       'First `snapshot`, the run as `GET /api/v1/runs/{id}` shows it; then `operator` and `run` for what changes, each',

@@ -19,6 +19,7 @@ const annotations = {
 export const experimentRoutes: readonly Route<Pick<SubmissionDeps, 'store' | 'algorithms'>>[] = [
   defineRoute('GET /api/v1/experiments', {
     operationId: 'listExperiments',
+    reads: 'filtered',
     summary: 'Lists runs with their metrics, parameters, tags, notes and models, newest first.',
     access: 'viewer',
     query: experimentsQuerySchema,
@@ -28,6 +29,7 @@ export const experimentRoutes: readonly Route<Pick<SubmissionDeps, 'store' | 'al
   defineRoute('GET /api/v1/runs/{id}/annotations', {
     ...annotations,
     operationId: 'getRunAnnotations',
+    reads: 'run',
     summary: 'The tags and the note of a run.',
     access: 'viewer',
     handle: ({ params }, { store }) => ok(readAnnotations(params.id, store)),

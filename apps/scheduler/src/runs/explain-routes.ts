@@ -24,6 +24,7 @@ import { operatorParams, runParams } from '../http/path-params.ts'
 export const explainRoutes: readonly Route<GatherDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/explain', {
     operationId: 'explainRun',
+    reads: 'run',
     summary: 'Explains why a run and each of its unfinished operators are in their current state.',
     description: "Based on stored state and on this scheduler's view of the workers.",
     access: 'viewer',
@@ -56,6 +57,7 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/explain', {
     operationId: 'explainOperator',
+    reads: 'run',
     summary: 'Explains why an operator task is in its current state, and what it is waiting for.',
     description: "Based on stored state and on this scheduler's view of the workers.",
     access: 'viewer',

@@ -13,6 +13,7 @@ import { defineRoute, ok, type Route } from '../http/route.ts'
 export const gridRoutes: readonly Route<ChangeRunsDeps>[] = [
   defineRoute('GET /api/v1/dags/{id}/grid', {
     operationId: 'getDagGrid',
+    reads: 'dag',
     tag: 'dags',
     summary: 'The runs of a DAG by due time, with the state and duration of each operator.',
     access: 'viewer',
@@ -24,6 +25,7 @@ export const gridRoutes: readonly Route<ChangeRunsDeps>[] = [
   }),
   defineRoute('POST /api/v1/run-changes', {
     operationId: 'changeRuns',
+    reads: 'in_handler',
     summary: 'Reruns or cancels many runs, and reports the outcome for each.',
     access: 'editor',
     ownership: 'in_handler',

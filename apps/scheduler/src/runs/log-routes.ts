@@ -16,6 +16,7 @@ export interface LogDeps {
 export const logRoutes: readonly Route<LogDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/logs', {
     operationId: 'getLogs',
+    reads: 'run',
     summary:
       'Log lines of an attempt from a byte offset; to follow the log, repeat the request with `next_offset`.',
     access: 'viewer',

@@ -41,6 +41,7 @@ const exampleApproval = {
 export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}', {
     operationId: 'getOperator',
+    reads: 'run',
     summary: 'One operator task or item of a run, with all its values.',
     access: 'viewer',
     params: operatorParams,
@@ -72,6 +73,7 @@ export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/items', {
     operationId: 'listItems',
+    reads: 'run',
     summary: 'Lists the items of a `for_each` operator, in the order of its list.',
     description: 'The list is empty until the operator has read it, and for an operator without `for_each`.',
     access: 'viewer',
@@ -98,6 +100,7 @@ export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
   decisionRoute('reject', 'rejected', 'Rejects an operator that waits for a decision, so that it fails.'),
   defineRoute('GET /api/v1/approvals', {
     operationId: 'listApprovals',
+    reads: 'filtered',
     summary: 'Lists the operators of all runs that wait for a decision, oldest first.',
     access: 'viewer',
     showsOwner: ({ dag_name: name }) => ['dag', name],
@@ -118,6 +121,7 @@ function decisionRoute(
 ): Route<ChangeRunDeps> {
   return defineRoute(`POST /api/v1/runs/{id}/operators/{operator}/${verb}`, {
     operationId: `${verb}Operator`,
+    reads: 'run',
     summary,
     description:
       'You also need the role that the operator names. The first decision wins; later ones get 409.',

@@ -41,6 +41,7 @@ export interface OutputDeps extends MaterializeDeps {
 export const outputRoutes: readonly Route<OutputDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}', {
     operationId: 'getOutput',
+    reads: 'run',
     summary: 'An output of an operator task: its description and, for tables, the first rows.',
     access: 'viewer',
     params: outputParams,
@@ -76,6 +77,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/rows', {
     operationId: 'getOutputRows',
+    reads: 'run',
     summary:
       'A page of table rows, optionally sorted and filtered; for the next page, repeat the request with `next_offset`.',
     access: 'viewer',
@@ -113,6 +115,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/download', {
     operationId: 'downloadOutput',
+    reads: 'run',
     summary: 'A table as a Parquet, CSV or Excel file, optionally sorted and filtered.',
     description:
       'A table that was written as several Parquet files comes as one. For a Files or an Object output, set `format=file`.',
@@ -142,6 +145,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/export', {
     operationId: 'exportOutput',
+    reads: 'run',
     summary: 'Prepares the download of a table without sending it.',
     description: exportDescription,
     access: 'viewer',
@@ -158,6 +162,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/chart', {
     operationId: 'getOutputChart',
+    reads: 'run',
     summary: 'A chart of one or two columns of a table, over all rows that match the filter.',
     access: 'viewer',
     params: outputParams,

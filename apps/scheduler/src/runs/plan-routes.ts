@@ -44,6 +44,7 @@ export interface RunPlanDeps extends SubmissionDeps {
 export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
   defineRoute('POST /api/v1/run-plans', {
     operationId: 'planRun',
+    reads: 'in_handler',
     summary: 'Shows what a run of a DAG document would do; stores nothing.',
     access: 'editor',
     ownership: 'in_handler',
@@ -74,6 +75,7 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
   }),
   defineRoute('POST /api/v1/dags/{id}/run-plans', {
     operationId: 'planDagRun',
+    reads: 'dag',
     summary: 'Shows what a run of a published DAG would do; stores nothing.',
     access: 'editor',
     ownership: 'unowned',
@@ -91,6 +93,7 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
   }),
   defineRoute('POST /api/v1/runs/{id}/rerun-plans', {
     operationId: 'planRerun',
+    reads: 'run',
     summary: 'Shows what a rerun would repeat, read and change; stores nothing.',
     access: 'editor',
     ownership: 'unowned',

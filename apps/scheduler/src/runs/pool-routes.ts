@@ -38,6 +38,7 @@ const examplePool = { name: 'production', ...exampleSettings, is_defined: true, 
 export const poolRoutes: readonly Route<PoolDeps>[] = [
   defineRoute('GET /api/v1/pools', {
     operationId: 'listPools',
+    reads: 'shared',
     summary: 'Lists the scheduling pools with their running and waiting operators.',
     access: 'viewer',
     showsOwner: ({ name }) => ['pool', name],

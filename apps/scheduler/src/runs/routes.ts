@@ -55,6 +55,7 @@ export const runSubmitted = { action: 'run.submit', text: 'a run was submitted' 
 export const runRoutes: readonly Route<RunDeps>[] = [
   defineRoute('POST /api/v1/runs', {
     operationId: 'submitRun',
+    reads: 'in_handler',
     summary: 'Publishes a DAG document and runs it.',
     access: 'editor',
     ownership: 'in_handler',
@@ -154,6 +155,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs', {
     operationId: 'listRuns',
+    reads: 'filtered',
     summary: 'Lists runs, newest first.',
     access: 'viewer',
     showsOwner: ({ dag_name: name }) => ['dag', name],
@@ -169,6 +171,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}', {
     operationId: 'getRun',
+    reads: 'run',
     summary: 'A run with its operator tasks.',
     access: 'viewer',
     showsOwner: ({ dag_name: name }) => ['dag', name],

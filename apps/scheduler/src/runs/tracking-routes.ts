@@ -28,6 +28,7 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking', {
     ...shared,
     operationId: 'getTracking',
+    reads: 'run',
     summary: 'The metrics, curves, files and links that an attempt of a Python operator has recorded so far.',
     query: trackingQuerySchema,
     answers: { 200: { description: 'The record, which may be empty', schema: trackingSchema } },
@@ -45,6 +46,7 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking/curve', {
     ...shared,
     operationId: 'getCurve',
+    reads: 'run',
     summary: 'Every point of a curve; for the next page, repeat the request with `next_offset`.',
     query: curveQuerySchema,
     answers: { 200: { description: 'A page of points', schema: curvePageSchema } },
@@ -54,6 +56,7 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking/file', {
     ...shared,
     operationId: 'downloadTrackedFile',
+    reads: 'run',
     summary: 'A file or figure that a Python operator has kept.',
     description: 'Images, HTML and text have their own content types. A browser shows them in a sandbox.',
     query: trackedFileQuerySchema,

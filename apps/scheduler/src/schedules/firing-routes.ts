@@ -33,6 +33,7 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
   }),
   defineRoute('GET /api/v1/schedules/{name}/firings', {
     operationId: 'listFirings',
+    reads: 'schedule',
     summary: "Lists a schedule's firings, newest first. They are kept for 30 days.",
     access: 'viewer',
     params: scheduleParams,

@@ -68,6 +68,7 @@ const createdAnswer = async (schedule: ScheduleRecord, store: Store): Promise<Ro
 export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   defineRoute('GET /api/v1/schedules', {
     operationId: 'listSchedules',
+    reads: 'filtered',
     summary: 'Lists schedules by name.',
     access: 'viewer',
     showsOwner: ({ name }) => ['schedule', name],
@@ -111,6 +112,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('POST /api/v1/schedules/preview', {
     operationId: 'previewSchedule',
+    reads: 'shared',
     summary: 'Previews the next due times without creating a schedule.',
     access: 'viewer',
     ownership: 'unowned',
@@ -128,6 +130,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('GET /api/v1/schedules/{name}', {
     operationId: 'getSchedule',
+    reads: 'schedule',
     summary: 'A schedule with its next due time, or what it waits for.',
     access: 'viewer',
     showsOwner: ({ name }) => ['schedule', name],

@@ -25,6 +25,7 @@ export const callsRetried = { action: 'task.retry', text: 'calls of plain tasks 
 export const callRoutes: readonly Route<CallDeps>[] = [
   defineRoute('GET /api/v1/task-calls', {
     operationId: 'listTaskCalls',
+    reads: 'filtered',
     summary: 'Lists recorded calls of plain tasks, the most recently changed first.',
     access: 'viewer',
     query: taskCallsQuerySchema,
@@ -51,6 +52,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
   }),
   defineRoute('GET /api/v1/task-calls/{id}', {
     operationId: 'getTaskCall',
+    reads: 'task',
     summary: 'Returns a call with its attempts, tracebacks, durable steps and relatives.',
     access: 'viewer',
     params: taskParams,
@@ -77,6 +79,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
   }),
   defineRoute('GET /api/v1/task-stats', {
     operationId: 'getTaskStats',
+    reads: 'filtered',
     summary: 'Returns the number of calls, run times and waiting times of each task.',
     access: 'viewer',
     query: taskStatsQuerySchema,

@@ -61,6 +61,7 @@ const ownerFilter = (caller: Caller | null): string | null =>
 export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
   defineRoute('POST /api/v1/task-retries', {
     operationId: 'retryTaskCalls',
+    reads: 'filtered',
     summary: 'Retries calls by id or by filter. Each call is retried once at most.',
     description: `A filter selects calls that were not retried yet, by default the failed and rejected ones. ${paging}`,
     access: 'editor',
@@ -73,6 +74,7 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/task-revocations', {
     operationId: 'revokeTaskCalls',
+    reads: 'filtered',
     summary: 'Revokes calls by id or by filter, also for workers that start later. Safe to repeat.',
     description: `An id need not be in the history. By default, a filter selects unfinished calls. ${paging}`,
     access: 'editor',
@@ -85,6 +87,7 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
   }),
   defineRoute('GET /api/v1/task-changes', {
     operationId: 'listTaskChanges',
+    reads: 'in_handler',
     summary: 'Lists the latest 20 retries and revocations that were sent with `background` in the last week.',
     access: 'viewer',
     answers: listed,
@@ -93,6 +96,7 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/task-changes/{id}/stop', {
     operationId: 'stopTaskChange',
+    reads: 'in_handler',
     summary: 'Stops a retry or revocation that you started, after its current page. Admins can stop any.',
     access: 'editor',
     // A bulk change of calls belongs to whoever started it.

@@ -40,6 +40,7 @@ export interface TaskDeps extends ChangeRunDeps, Pick<CallDeps, 'history' | 'tas
 export const taskRoutes: readonly Route<TaskDeps>[] = [
   defineRoute('GET /api/v1/tasks/{id}', {
     operationId: 'getTask',
+    reads: 'task',
     summary: 'A task: state, progress, and at the end its result or error.',
     description: [
       'Every run is a task, under the same id. A plain task is known here when it has a state in the result backend',
@@ -53,6 +54,7 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
   }),
   defineRoute('GET /api/v1/tasks/{id}/result', {
     operationId: 'getTaskResult',
+    reads: 'task',
     summary: "Returns a task's result or error, or 409 if it has not finished.",
     access: 'viewer',
     params: taskParams,
@@ -70,6 +72,7 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
   }),
   defineRoute('GET /api/v1/tasks/{id}/events', {
     operationId: 'watchTask',
+    reads: 'task',
     summary: "Streams a task's progress as Server-Sent Events. Runs only; poll for plain tasks.",
     description: [
       'First `task`, the task as `GET /api/v1/tasks/{id}` shows it; then `progress` for what changes: state and progress of',
@@ -114,6 +117,7 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
   }),
   defineRoute('GET /api/v1/tasks/{id}/logs', {
     operationId: 'getTaskLogs',
+    reads: 'task',
     summary:
       'Log lines of one stage of a task from a byte offset; to follow the log, repeat the request with `next_offset`.',
     access: 'viewer',

@@ -11,6 +11,7 @@ import {
   scopeOfCaller,
   submitBatchPredict,
   type SubmissionDeps,
+  requireUsable,
 } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
@@ -18,6 +19,7 @@ import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
 import { modelParams } from '../http/path-params.ts'
 import { withTrainingForm } from './exact-bodies.ts'
 import { runSubmitted } from '../runs/routes.ts'
+import type { Owned } from '@celeriac/core'
 
 export const submittedTask = {
   description: 'Accepted; the task is a run that was created for it',
@@ -28,6 +30,7 @@ export const submittedTask = {
 export const trainRoutes: readonly Route<SubmissionDeps>[] = [
   defineRoute('POST /api/v1/train', {
     operationId: 'train',
+    reads: 'in_handler',
     summary:
       'Trains an algorithm on a data set: splits, preprocesses, fits, evaluates and deploys, as requested.',
     description: [
@@ -66,6 +69,7 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     async handle({ body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       const dataset = await resolveDatasetId(body.dataset, scopeOfCaller(deps))
+      await admitSources([{ kind: 'dataset', name: String(dataset) }], deps)
       return accepted(
         await submitTraining(
           { body: { ...body, dataset }, idempotencyKey, submittedBy: nameOf(caller) },
@@ -76,6 +80,7 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
   }),
   defineRoute('POST /api/v1/models/{name}/batch-predict', {
     operationId: 'batchPredict',
+    reads: 'in_handler',
     summary:
       'Scores a data set with a model version, as a run; the result is a table that can be downloaded.',
     description: [
@@ -106,12 +111,24 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     async handle({ params, body, headers, caller }, deps) {
       const requester = { idempotencyKey: idempotencyKeyOf(headers), submittedBy: nameOf(caller) }
       const dataset = await resolveDatasetId(body.dataset, scopeOfCaller(deps))
+      await admitSources(
+        [
+          { kind: 'dataset', name: String(dataset) },
+          { kind: 'model', name: params.name },
+        ],
+        deps,
+      )
       return accepted(
         await submitBatchPredict({ modelName: params.name, body: { ...body, dataset }, ...requester }, deps),
       )
     },
   }),
 ]
+
+/** The run is checked too, but by then the problems and the generated document would have shown columns and values. */
+async function admitSources(objects: readonly Owned[], { store, teamGuard }: SubmissionDeps): Promise<void> {
+  if (teamGuard?.isOn) await requireUsable(objects, teamGuard.homeTeams, store)
+}
 
 /** 202, and where the task is. */
 export const accepted = (task: SubmittedTaskView): RouteAnswer => ({

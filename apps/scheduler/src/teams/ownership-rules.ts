@@ -31,7 +31,7 @@ export interface RuleInput {
 
 type Check = (input: RuleInput, deps: RuleDeps) => Promise<unknown>
 
-const nameIn = ({ params }: RuleInput): string => String(params?.id ?? params?.name)
+export const nameIn = ({ params }: RuleInput): string => String(params?.id ?? params?.name)
 const ownerOf =
   (kind: OwnedKind): Check =>
   (input, deps) =>

@@ -7,6 +7,7 @@ import {
   teamNameSchema,
   teamSchema,
   type TeamView,
+  teamBodySchema,
 } from '@celeriac/contracts'
 import { AppError, isAppError, defaultTeam, mayUse, type Role } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
@@ -29,24 +30,32 @@ const membership = {
   errors: ['NOT_FOUND_TEAM', 'NOT_FOUND_USER'],
 } as const
 
+const teamView = (name: string, privateTeams: readonly string[]): TeamView => ({
+  name,
+  ...(privateTeams.includes(name) && { private: true }),
+})
+
 const exampleTeam = { name: 'risk', members: [{ username: 'risk-editor', role: 'editor', sso: false }] }
 const exampleDag = { kind: 'dag', name: 'nightly' }
 
 export const teamRoutes: readonly Route<TeamDeps>[] = [
   defineRoute('GET /api/v1/teams', {
     operationId: 'listTeams',
+    reads: 'shared',
     summary: 'Lists the teams. Admins also get their members.',
     access: 'viewer',
     answers: { 200: { description: 'All teams', schema: teamListSchema } },
     examples: { TeamList: { items: [{ name: 'default' }, exampleTeam] } },
     async handle({ caller }, { store }) {
       const all = caller !== null && mayUse(caller, 'admin') ? await store.listTeamMembers() : null
+      const { privateTeams } = await store.readPrivacy()
       const items = (await store.listTeams()).map((name): TeamView => {
-        if (all === null || name === defaultTeam) return { name }
+        const team = teamView(name, privateTeams)
+        if (all === null || name === defaultTeam) return team
         return {
-          name,
-          members: all.flatMap(({ team, isSso, ...member }) =>
-            team === name ? { ...member, sso: isSso } : [],
+          ...team,
+          members: all.flatMap(({ team: joined, isSso, ...member }) =>
+            joined === name ? { ...member, sso: isSso } : [],
           ),
         }
       })
@@ -55,19 +64,31 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
   }),
   defineRoute('PUT /api/v1/teams/{team}', {
     operationId: 'addTeam',
-    summary: 'Adds a team. Safe to repeat.',
+    summary: 'Adds a team, or changes whether it is private. Safe to repeat.',
     description:
       'From the second team on, a write needs the role editor in the team that owns its object. The header `X-Celeriac-Team` limits a write to one team, which owns whatever it creates.',
     access: 'admin',
     ownership: 'admin',
-    audit: { action: 'team.add', text: 'a team was added', target },
+    audit: {
+      action: 'team.add',
+      text: 'a team was added, or made private or open',
+      target,
+      details: (answer) => ({ private: answer['private'] === true }),
+    },
     params: teamParams,
+    body: jsonBody(teamBodySchema, { optional: true }),
     answers: { 200: { description: 'The team', schema: teamSchema } },
-    examples: { Team: exampleTeam },
-    async handle({ params: { team } }, { store, accounts }) {
+    examples: { Team: exampleTeam, TeamBody: { private: true } },
+    async handle({ params: { team }, body }, { store, accounts }) {
+      if (team === defaultTeam && body.private)
+        throw new AppError(
+          'VALIDATION_BODY_INVALID',
+          'every user is in the default team, so it cannot be private; add another team, and move the objects there',
+        )
       await store.createTeam(team)
+      if (body.private !== undefined) await store.setTeamPrivate(team, body.private)
       await accounts.teams.reload()
-      return { status: 200, body: { name: team } }
+      return { status: 200, body: teamView(team, accounts.teams.privateNames) }
     },
   }),
   defineRoute('PUT /api/v1/teams/{team}/members/{id}', {
@@ -91,7 +112,8 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
   defineRoute('DELETE /api/v1/teams/{team}/members/{id}', {
     ...membership,
     operationId: 'revokeTeamRole',
-    summary: "Removes a user from a team. The user's tokens for that team can then only read.",
+    summary:
+      "Removes a user from a team. The user's tokens for that team can then only read what is not private.",
     ownership: 'admin',
     audit: {
       action: 'team.revoke',
@@ -134,7 +156,9 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
       const objects = []
       for (const { kind, name } of body.objects)
         objects.push({ kind, name: kind === 'dataset' ? await findId(name) : name })
-      return { status: 200, body: await moveObjects(team, objects, deps) }
+      const move = await moveObjects(team, objects, deps)
+      await deps.accounts.teams.reload()
+      return { status: 200, body: move }
     },
   }),
   defineRoute('DELETE /api/v1/teams/{team}', {

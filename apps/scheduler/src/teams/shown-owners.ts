@@ -4,11 +4,11 @@ import type { Identify } from '../http/route.ts'
 
 type View = Readonly<Record<string, unknown>>
 
-/** Takes one view or a page of them, and costs one query. With `only`, the items of other teams are left out. */
+/** Takes one view or a page of them, and costs one query. A page loses the items of teams that are not shown. */
 export async function addOwners(
   body: View,
   identify: Identify,
-  only: string | undefined,
+  isShown: (team: string) => boolean,
   store: TeamStore,
 ): Promise<View> {
   const page = body['items'] as readonly View[] | undefined
@@ -26,6 +26,6 @@ export async function addOwners(
   if (page === undefined) return withTeam(body)
   return {
     ...body,
-    items: page.map(withTeam).filter(({ team }) => only === undefined || (team ?? only) === only),
+    items: page.map(withTeam).filter(({ team }) => team === undefined || isShown(team)),
   }
 }

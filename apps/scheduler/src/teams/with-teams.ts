@@ -1,16 +1,19 @@
+import { AppError } from '@celeriac/core'
 import type { Accounts } from '../accounts/accounts.ts'
 import { known } from '../accounts/routes/auth.ts'
 import type { BoundRoute, OwnershipRule } from '../http/route.ts'
 import { ownershipChecks, requireCallOwner, type RuleDeps, type RuleInput } from './ownership-rules.ts'
 import { addOwners } from './shown-owners.ts'
+import { guardReads } from './guard-reads.ts'
 
 export interface OwnershipDeps extends Omit<RuleDeps, 'teamGuard'> {
   readonly accounts: Pick<Accounts, 'teams'>
 }
 
-/** Puts a route under its ownership rule, or has it show owners. Other routes, such as predictions, stay as they are. */
+/** Puts a route under its rules for reading and ownership, and has it show owners. */
 export function withTeams(given: BoundRoute, deps: OwnershipDeps): BoundRoute {
-  const route = given.needsTeam ? { ...given, handle: addGuard(given, deps) } : given
+  const guarded = { ...given, handle: guardReads(given, deps) }
+  const route = given.needsTeam ? { ...given, handle: addGuard(guarded, deps) } : guarded
   const { method, operationId, ownership, audit } = route
   if (method === 'get') return { ...route, handle: showOwners(route, deps) }
   if (ownership === undefined || !(ownership in ownershipChecks) || audit === undefined)
@@ -49,8 +52,19 @@ function showOwners(
     const { team } = (input.query ?? {}) as { readonly team?: string }
     // A mistyped team must not look like one that has no failures.
     if (team !== undefined) await accounts.teams.require(team)
+    const hiddenTeams = accounts.teams.listHidden(input.caller)
+    if (team !== undefined && hiddenTeams.includes(team))
+      throw new AppError(
+        'AUTH_FORBIDDEN',
+        `the team ${team} is private; ask an admin to add you, or use a token of that team`,
+        { details: { owner: team, private: true } },
+      )
+    const isShown = (owner: string): boolean => owner === (team ?? owner) && !hiddenTeams.includes(owner)
     const answer = await handle(input, deps)
     if (!accounts.teams.areSeveral || answer.body === undefined) return answer
-    return { ...answer, body: await addOwners(answer.body as Record<string, unknown>, identify, team, store) }
+    return {
+      ...answer,
+      body: await addOwners(answer.body as Record<string, unknown>, identify, isShown, store),
+    }
   }
 }

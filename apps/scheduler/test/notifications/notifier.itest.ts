@@ -221,3 +221,21 @@ test.each([
   expect((await notifier.test('mail'))?.error).toContain(cause)
   expect(logins).toEqual([])
 })
+
+test("the notification of a private team's run has the code of its error, but not the message", async () => {
+  const { calls, target } = await webhookReceiver((response) => response.writeHead(204).end())
+  await failRun('hook')
+  await store.createTeam('vault')
+  await store.setTeamPrivate('vault', true)
+  await store.moveToTeam('vault', [{ kind: 'dag', name: 'nightly' }])
+  onTestFinished(() => store.setTeamPrivate('vault', false))
+  await setup({ hook: target }).notifier.runOnce()
+  expect(JSON.parse(calls[0]!.body).data.operators).toMatchObject([
+    { code: 'TASK_FAILED', message: 'only the team vault may read this text' },
+  ])
+  for (const [hidden, count] of [
+    ['vault', 0],
+    ['legal', 1],
+  ])
+    expect((await store.listNotifications({ limit: 9, hiddenTeams: [hidden] })).items).toHaveLength(count)
+})

@@ -1,7 +1,7 @@
 import { runEventSchema } from '@celeriac/contracts'
 import { systemClock } from '@celeriac/runtime'
 import { eventsUntil, receivedEvents, type ReceivedEvent } from '@celeriac/testkit'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, onTestFinished } from 'vitest'
 import { recheckMs } from '../../src/http/guarded-stream.ts'
 import { LiveFeed } from '@celeriac/workflows'
 import { tokenOf } from '../api/a-token.ts'
@@ -67,9 +67,9 @@ test('a watcher whose user was disabled is cut off, and one who may watch is not
   const { store, live, accounts } = api.deps
   const later = await startApi({ store, live, accounts, clock })
   const viewer = () => tokenOf(store, 'viewer', { kind: 'session', role: 'viewer', scopes: ['read'] })
-  const [stays, goes] = [await viewer(), await viewer()]
+  const [stays, goes, outsider] = [await viewer(), await viewer(), await viewer()]
   const watchers = await Promise.all(
-    [stays, goes].map((as) => watch(runId, { authorization: `Bearer ${as}` }, later)),
+    [stays, goes, outsider].map((as) => watch(runId, { authorization: `Bearer ${as}` }, later)),
   )
   for (const { events } of watchers) await eventsUntil(events, isEvent('snapshot'))
   const { body } = await api.call('GET', '/api/v1/auth/me', { token: goes })
@@ -77,13 +77,26 @@ test('a watcher whose user was disabled is cut off, and one who may watch is not
     type: 'application/json',
     body: '{"disabled":true}',
   })
+  // The run also goes to a private team, which the third watcher is not in.
+  await store.createTeam('vault')
+  await store.setTeamPrivate('vault', true)
+  const member = (await api.call('GET', '/api/v1/auth/me', { token: stays })).body.user
+  for (const { id } of [member, body.user])
+    await store.setTeamMember({ team: 'vault', userId: id, role: 'viewer' })
+  const dags = [{ kind: 'dag', name: (await store.findRun(runId)).dagName }]
+  await store.moveToTeam('vault', dags)
+  onTestFinished(async () => {
+    await store.moveToTeam('default', dags)
+    await api.call('DELETE', '/api/v1/teams/vault')
+  })
+  await accounts.teams.reload()
   passedMs = recheckMs
   const started = { type: 'started', isLeased: false, ordinal: 0, attempt: 1, worker: 'worker-1' } as const
   await api.engine.apply(runId, { ...started, startedAt: Date.now() })
   const ends = await Promise.allSettled(
     watchers.map(({ events }) => eventsUntil(events, isEvent('operator', { id: 'a', state: 'running' }))),
   )
-  expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'rejected'])
+  expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected'])
   for (const { leave } of watchers) leave()
   await later.close()
 })

@@ -23,9 +23,9 @@ export function TeamMenu() {
   useEffect(() => actForTeam(chosen), [chosen])
   if (teams === undefined) return null
   const shown = chosen === undefined ? t('team.all') : t('team.named', { team: chosen })
-  const items = ['*', ...teams.map(({ team }) => team)].map((team) => ({
+  const items = [{ team: '*', private: false }, ...teams].map(({ team, private: isPrivate }) => ({
     id: team,
-    label: team === '*' ? t('team.all') : team,
+    label: team === '*' ? t('team.all') : isPrivate ? t('team.private', { team }) : team,
     act: () => preferences.setState({ team }),
   }))
   return (

@@ -10,7 +10,7 @@ import {
 } from './common.ts'
 import { newModelParamsSchema } from './models.ts'
 import { named } from './schema-registry.ts'
-import { ownerField } from './teams.ts'
+import { ownerField, privateField } from './teams.ts'
 
 export const minPasswordLength = 10
 export const maxPasswordLength = 256
@@ -185,9 +185,9 @@ export const callerSchema = named(
     scopes: scopesSchema.describe("The token's scopes that the caller's role allows."),
     token: tokenSchema.nullable(),
     teams: z
-      .array(z.object({ team: z.string(), role: roleSchema }))
+      .array(z.object({ team: z.string(), role: roleSchema, private: privateField }))
       .optional()
-      .describe("The caller's role in each team. Present if there are several teams."),
+      .describe("The caller's role in each team that it may read. Present if there are several teams."),
   }),
 )
 export type CallerView = z.output<typeof callerSchema>

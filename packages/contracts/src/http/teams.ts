@@ -15,10 +15,20 @@ export const ownerField = z
 export const teamFilter = teamNameSchema.optional().describe('Only those that this team owns.')
 export const teamPageQuerySchema = pageQuerySchema.extend({ team: teamFilter })
 
+export const privateField = z.boolean().optional().describe('True if only its members can read its data.')
+
+export const teamBodySchema = named(
+  'TeamBody',
+  z.strictObject({
+    private: privateField.describe('Whether only members can read its data. Default: no change.'),
+  }),
+)
+
 export const teamSchema = named(
   'Team',
   z.object({
     name: z.string(),
+    private: privateField,
     members: z
       .array(
         z.object({

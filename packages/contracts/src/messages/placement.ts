@@ -30,7 +30,11 @@ export const resourcesOfJson = (json: ResourcesJson): Resources => ({
 
 export const heldCopySchema = z.object({ worker: name, host: name, zone: name.nullable(), bytes: amount })
 
-export const runOwnerSchema = z.object({ team: z.string(), dag: z.string().exactOptional() })
+export const runOwnerSchema = z.object({
+  team: z.string(),
+  dag: z.string().exactOptional(),
+  isolated: z.literal(true).exactOptional(),
+})
 
 const names = z.array(z.string()).readonly().exactOptional()
 

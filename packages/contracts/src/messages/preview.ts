@@ -14,6 +14,7 @@ export const previewRequestSchema = z.object({
   rows: z.number().int().positive(),
   runs_code: z.boolean(),
   team: z.string().optional(),
+  isolated: z.literal(true).optional(),
   timeout_s: z.number().positive(),
 })
 export type PreviewRequest = z.output<typeof previewRequestSchema>

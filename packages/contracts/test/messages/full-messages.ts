@@ -123,7 +123,7 @@ export const writtenInFull = {
           ...attempt,
           params: { share: 1 },
           paramsForm: { '.share': 'float' },
-          owner: { team: 'risk', dag: 'payout' },
+          owner: { team: 'risk', dag: 'payout', isolated: true },
         },
         sender,
       ),
@@ -321,6 +321,7 @@ export const writtenInFull = {
         rows: 10,
         runs_code: true,
         team: 'risk',
+        isolated: true,
         timeout_s: 5,
       },
       {

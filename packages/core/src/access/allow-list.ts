@@ -2,7 +2,12 @@
 import { defaultTeam, teamNamePattern } from './teams.ts'
 
 /** On whose behalf an operator runs. A preview has no DAG, because its document can claim any name. */
-export type RunOwner = { readonly team: string; readonly dag?: string }
+export type RunOwner = {
+  readonly team: string
+  readonly dag?: string
+  /** Some team is private, so the operator gets its team's own cache, and reads no artifacts by path. */
+  readonly isolated?: true
+}
 
 export const runOwnerOf = (run: { readonly team?: string; readonly dagName: string }): RunOwner => ({
   team: run.team ?? defaultTeam,

@@ -17,7 +17,7 @@ export type Owned = { readonly kind: OwnedKind; readonly name: string }
 
 export type TeamRole = { readonly team: string; readonly role: Role }
 
-/** An admin of the installation is an admin of every team. Reading is open, so everyone else is at least a viewer. */
+/** An admin of the installation is an admin of every team. Everyone else is at least a viewer, which opens no private team. */
 export const roleInTeam = (ownRole: Role, memberships: readonly TeamRole[], team: string): Role =>
   ownRole === 'admin' || team === defaultTeam
     ? ownRole
@@ -47,6 +47,14 @@ export const foreignObjectError = ({ kind, name }: Owned, owner: string, team: s
     'AUTH_FORBIDDEN',
     `${describeOwner({ kind, name }, owner)}, not to ${team}; choose another, or ask an admin to move it with celeriac teams move`,
     { details: { kind, name, owner, team } },
+  )
+
+/** Refuses a read of something that a private team has. `team` is given if the reader is a run or a schedule. */
+export const privateObjectError = ({ kind, name }: Owned, owner: string, team?: string): AppError =>
+  new AppError(
+    'AUTH_FORBIDDEN',
+    `${describeOwner({ kind, name }, owner)}, which is private, so ${team === undefined ? 'only its members may read it; ask an admin to add you, or use a token of that team' : `the team ${team} cannot use it; choose another, or act for ${owner} if you are a member`}`,
+    { details: { kind, name, owner, private: true } },
   )
 
 export const listAdminApprovals = ({ operators }: Pick<DagPlan, 'operators'>): PlanOperator[] =>

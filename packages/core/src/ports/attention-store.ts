@@ -53,6 +53,8 @@ export interface FailureGroups<Group> {
 }
 
 export interface FailureWindow {
+  /** As in `CallFilter`. */
+  readonly hiddenQueues?: readonly string[] | undefined
   readonly since: Instant
   /** How many of the latest failures to read. It bounds the cost. */
   readonly limit: number

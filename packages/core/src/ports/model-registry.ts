@@ -1,5 +1,6 @@
 import type { Instant, JsonObject } from '../encoding/json.ts'
 import type { Page } from './page.ts'
+import type { HiddenTeams } from './team-store.ts'
 
 /** The version that `champion` names serves what asks for no version in particular; without one, the newest does. */
 export const championAlias = 'champion'
@@ -108,13 +109,15 @@ export interface DriftCounts {
 /** The registry part of the store. */
 export interface ModelRegistry {
   /** Newest first; with `runId` those that the run registered. */
-  listModelVersions(page: {
-    readonly team?: string | undefined
-    readonly name?: string
-    readonly runId?: string
-    readonly limit: number
-    readonly cursor?: string
-  }): Promise<Page<ModelVersionRecord>>
+  listModelVersions(
+    page: HiddenTeams & {
+      readonly team?: string | undefined
+      readonly name?: string
+      readonly runId?: string
+      readonly limit: number
+      readonly cursor?: string
+    },
+  ): Promise<Page<ModelVersionRecord>>
   /** The newest versions of all models, without their large descriptions. */
   listModelVersionHeads(limit: number): Promise<readonly ModelVersionHead[]>
   /**

@@ -1,6 +1,7 @@
 import type { Instant } from '../encoding/json.ts'
 import type { NotificationRecord, NotificationRules, NotificationState } from '../runs/notification.ts'
 import type { Page } from './page.ts'
+import type { HiddenTeams } from './team-store.ts'
 
 export type NotificationOutcome =
   | { readonly state: 'delivered' }
@@ -13,7 +14,7 @@ export interface NotificationBacklog {
   readonly oldestMs: number
 }
 
-export interface NotificationQuery {
+export interface NotificationQuery extends HiddenTeams {
   readonly limit: number
   readonly cursor?: string
   readonly state?: NotificationState

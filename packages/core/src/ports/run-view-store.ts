@@ -3,6 +3,7 @@ import type { Instant } from '../encoding/json.ts'
 import type { OperatorTask, RunHead } from '../runs/run.ts'
 import type { OperatorTaskState } from '../state-machine/states.ts'
 import type { Page } from './page.ts'
+import type { HiddenTeams } from './team-store.ts'
 
 /** States that no item is in are left out. */
 export type ItemCounts = Partial<Record<OperatorTaskState, number>>
@@ -41,11 +42,13 @@ export interface RunViewStore {
   /** Lists the items of the operator's current list, in its order. */
   listItemTasks(query: ItemQuery): Promise<Page<OperatorTask>>
   /** Lists the oldest first. */
-  listOpenApprovals(query: {
-    readonly runId?: string
-    readonly limit: number
-    readonly cursor?: string
-  }): Promise<Page<OpenApproval>>
+  listOpenApprovals(
+    query: HiddenTeams & {
+      readonly runId?: string
+      readonly limit: number
+      readonly cursor?: string
+    },
+  ): Promise<Page<OpenApproval>>
   /** Counts the operator tasks in the state `waiting`. */
   countWaits(): Promise<Partial<Record<WaitKind, number>>>
 }

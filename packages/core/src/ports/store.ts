@@ -28,7 +28,7 @@ import type { RunHistoryStore } from './run-history-store.ts'
 import type { ItemCounts, RunViewStore } from './run-view-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
 import type { UnusedStore } from './unused-store.ts'
-import type { DagClaim, TeamStore, TeamPageQuery } from './team-store.ts'
+import type { DagClaim, TeamStore, TeamPageQuery, HiddenTeams } from './team-store.ts'
 
 export interface NewDag extends DagAuthorship {
   readonly name: string
@@ -117,7 +117,7 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'>, Omit<Run
   readonly gate?: SubmissionGate
 }
 
-export interface RunListQuery {
+export interface RunListQuery extends HiddenTeams {
   readonly team?: string | undefined
   readonly limit: number
   readonly cursor?: string
@@ -296,17 +296,19 @@ export interface Store
     readonly version?: number
   }): Promise<DagVersionRecord | null>
   /** `search`: a part of the name, in any case. */
-  listDags(page: {
-    readonly team?: string | undefined
-    readonly limit: number
-    readonly cursor?: string
-    readonly search?: string
-    readonly tag?: string
-    readonly owner?: string
-    readonly project?: string
-    /** Lists the archived DAGs in place of the others. */
-    readonly archived?: boolean
-  }): Promise<Page<ListedDag>>
+  listDags(
+    page: HiddenTeams & {
+      readonly team?: string | undefined
+      readonly limit: number
+      readonly cursor?: string
+      readonly search?: string
+      readonly tag?: string
+      readonly owner?: string
+      readonly project?: string
+      /** Lists the archived DAGs in place of the others. */
+      readonly archived?: boolean
+    },
+  ): Promise<Page<ListedDag>>
   listDagVersions(page: {
     readonly dagId: string
     readonly limit: number

@@ -147,6 +147,8 @@ export interface RecordedCallDetails extends RecordedCall {
 
 /** A call must match every given field. */
 export interface CallFilter {
+  /** Leaves out the calls of these queues, and those whose queue is not known. */
+  readonly hiddenQueues?: readonly string[] | undefined
   readonly name?: string | undefined
   readonly states?: readonly CallState[] | undefined
   readonly queue?: string | undefined

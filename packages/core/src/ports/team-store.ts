@@ -7,18 +7,30 @@ export interface TeamMember extends TeamRole {
   readonly isSso: boolean
 }
 
-export interface TeamPageQuery {
+export interface HiddenTeams {
+  /** The private teams that the reader is not in. */
+  readonly hiddenTeams?: readonly string[] | undefined
+}
+
+export interface TeamPageQuery extends HiddenTeams {
   readonly team?: string | undefined
   readonly limit: number
   readonly cursor?: string
 }
 
-export type Ownership = Owned & { readonly team: string }
+export type Ownership = Owned & { readonly team: string; readonly isPrivate?: boolean }
+
+export interface Privacy {
+  readonly privateTeams: readonly string[]
+  /** The owners of all models, and of the queues that were moved. Empty unless a team is private. */
+  readonly owners: readonly Ownership[]
+}
 
 export interface DagOwner {
   readonly dagId: string
   readonly name: string
   readonly team: string
+  readonly isPrivate: boolean
   /** 0 and null for a DAG that has only drafts. */
   readonly newestVersion: number
   readonly contentHash: string | null
@@ -38,6 +50,9 @@ export interface TeamStore {
   listTeams(): Promise<readonly string[]>
   /** Returns false if it existed. */
   createTeam(name: string): Promise<boolean>
+  /** While a team is private, releases that would ignore that refuse to start. */
+  setTeamPrivate(name: string, isPrivate: boolean): Promise<void>
+  readPrivacy(): Promise<Privacy>
   /** Also deletes its memberships and tokens. CONFLICT_TEAM_IN_USE. */
   deleteTeam(name: string): Promise<void>
   listTeamMembers(): Promise<readonly TeamMember[]>

@@ -23,6 +23,8 @@ export interface MigrationStatus {
  * number refuse to start. For this release it is no migration.
  */
 export const partitionCountMarker = 'number_of_partitions_changed'
+/** The same for releases that would show a private team's data to everyone. */
+export const privateTeamMarker = 'a_team_is_private'
 
 /** Any constant will do, as long as nothing else takes an advisory lock with it. ASCII of "celeriac". */
 const lockKey = '7162257311364378979'
@@ -138,9 +140,10 @@ interface AppliedRow {
 
 async function appliedRows(run: RunScript): Promise<readonly AppliedRow[]> {
   const kind = (await hasKinds(run)) ? 'kind' : 'null::text as kind'
-  return run<AppliedRow>(`select name, ${kind} from schema_migrations where name <> $1 order by name`, [
-    partitionCountMarker,
-  ])
+  return run<AppliedRow>(
+    `select name, ${kind} from schema_migrations where name not in ($1, $2) order by name`,
+    [partitionCountMarker, privateTeamMarker],
+  )
 }
 
 function compare(migrations: readonly Migration[], rows: readonly AppliedRow[]): MigrationStatus {

@@ -9,6 +9,7 @@ import { datasets, datasetWriters, runs } from '../schema/index.ts'
 import { rowsOf } from '../sql-rows.ts'
 import { storable } from '../storable-json.ts'
 import { findOwners } from './teams/owners.ts'
+import { isVisible } from './teams/privacy.ts'
 
 const { team: _team, ...storedColumns } = getTableColumns(datasets)
 
@@ -119,6 +120,7 @@ export const listDatasets: Operation<'listDatasets'> = async (database, page) =>
       .where(
         and(
           page.team === undefined ? undefined : eq(datasets.team, page.team),
+          isVisible(datasets.team, page),
           after === null
             ? undefined
             : sql`(${datasets.createdAt}, ${datasets.id}) < (${fromEpochMs(after[0])}, ${after[1]}::bigint)`,

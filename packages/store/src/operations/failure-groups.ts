@@ -168,6 +168,7 @@ const failedCalls: Statement = {
     with recent as materialized (
       select task_id as id, name, error_type, changed_at as at from task_calls
       where state in ('failed', 'rejected') and not is_retried and changed_at >= ${since}
+        and queue <> all(array(select json_array_elements_text($3::json)))
       order by changed_at desc limit $2
     ), groups as (
       select name as subject, error_type as code, ${latest('id')} as "latestTaskId", ${countAndTimes()}
@@ -203,7 +204,10 @@ const groupBy =
     const [row] = await database.transaction(async (db) => {
       // The planner overestimates the look-ups of each failure, and compiling would take longer than the query.
       await db.execute(sql`select set_config('jit', 'off', true)`)
-      return rowsOf<FailureGroups<Group>>(db, inlined(statement, [window.since, window.limit]))
+      return rowsOf<FailureGroups<Group>>(
+        db,
+        inlined(statement, [window.since, window.limit, JSON.stringify(window.hiddenQueues ?? [])]),
+      )
     })
     return row ?? { groups: [], isCut: false }
   }

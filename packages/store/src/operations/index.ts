@@ -132,3 +132,4 @@ export { deleteExpiredTaskResults } from './task-results/delete-expired-task-res
 export { findTaskResults } from './task-results/task-results.ts'
 export { createTeam, listTeamMembers, listTeams, setSsoTeams, setTeamMember } from './teams/members.ts'
 export { deleteTeam, findDagOwner, findOwners, moveToTeam } from './teams/owners.ts'
+export { readPrivacy, setTeamPrivate } from './teams/privacy.ts'

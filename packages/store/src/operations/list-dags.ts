@@ -6,6 +6,7 @@ import { epochMs, epochMsOrNull, fromEpochMs } from '../schema/columns.ts'
 import { dags, dagVersions, runs } from '../schema/index.ts'
 import { listedHeadColumns } from './dag-heads.ts'
 import { authorshipColumn } from './find-dag-version.ts'
+import { isVisible } from './teams/privacy.ts'
 
 /** DAGs by their newest version, the last registered first. Index: `dags_list`. */
 export const listDags: Operation<'listDags'> = async (database, page) => {
@@ -44,6 +45,7 @@ export const listDags: Operation<'listDags'> = async (database, page) => {
       .where(
         and(
           page.team === undefined ? undefined : eq(dags.team, page.team),
+          isVisible(dags.team, page),
           page.search === undefined ? undefined : ilike(dags.name, `%${escaped(page.search)}%`),
           page.tag === undefined ? undefined : sql`${dags.tags} ? ${page.tag}`,
           page.owner === undefined ? undefined : eq(dags.owner, page.owner),

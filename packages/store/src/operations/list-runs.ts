@@ -8,6 +8,7 @@ import { dags, runs } from '../schema/index.ts'
 import { runTags } from '../schema/run-annotations.ts'
 import { isUuid } from '../uuid.ts'
 import { toRunParent } from './run-head.ts'
+import { isVisible } from './teams/privacy.ts'
 
 type After = readonly [createdAt: number, id: string] | null
 
@@ -29,7 +30,7 @@ async function readRows(
   const { idPrefix, parentId, dagId, dagSearch, submittedBy, states = [] } = query
   const ofDag = dagId === undefined ? undefined : eq(runs.dagId, dagId)
   const ofSubmitter = submittedBy === undefined ? undefined : eq(runs.submittedBy, submittedBy)
-  const chosenDags = chooseDags(dagSearch, query.team)
+  const chosenDags = chooseDags(dagSearch, query)
   const ofSearch = chosenDags && sql`${runs.dagId} in (${chosenDags})`
   if (parentId !== undefined) {
     if (!isUuid(parentId)) return []
@@ -129,10 +130,14 @@ const filtersOf = ({ states = [], from, until, tags = [] }: RunListQuery): (SQL 
   ...tags.map((tag) => sql`${runs.id} in (select t.run_id from ${runTags} t where t.tag = ${tag})`),
 ]
 
-function chooseDags(search: string | undefined, team: string | undefined): SQL | undefined {
+function chooseDags(search: string | undefined, query: RunListQuery): SQL | undefined {
   const matching = search === undefined ? undefined : matchingDags(search)
-  if (team === undefined) return matching
-  return sql`select o.id from dags o where o.team = ${team} ${matching && sql`and o.id in (${matching})`}`
+  const ofTeams = and(
+    query.team === undefined ? undefined : sql`o.team = ${query.team}`,
+    isVisible(sql`o.team`, query),
+  )
+  if (ofTeams === undefined) return matching
+  return sql`select o.id from dags o where ${ofTeams} ${matching && sql`and o.id in (${matching})`}`
 }
 
 /** The DAG with this name or id. If there is none, all whose name contains the text, in any case. */

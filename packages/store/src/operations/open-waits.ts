@@ -20,13 +20,14 @@ const approvals: Statement = {
       where run_id = r.id and ordinal = s.ordinal and state = 'waiting' offset 0
     ) t
     where r.state in ('running', 'cancelling') and ($1::uuid is null or r.id = $1)
+      and ($6::text[] is null or (select team from dags where id = r.dag_id) <> all($6))
       and ($2::float8 is null or (t.since, r.id, t.ordinal) > ($2, $3::uuid, $4::int))
     order by t.since, r.id, t.ordinal limit $5`,
 }
 
 export const listOpenApprovals: Operation<'listOpenApprovals'> = async (database, { runId, ...page }) => {
   const { after, rowLimit, toPage } = readPageRequest('approvals', ['instant', 'uuid', 'integer'], page)
-  const values = [runId ?? null, ...(after ?? [null, null, null]), rowLimit]
+  const values = [runId ?? null, ...(after ?? [null, null, null]), rowLimit, page.hiddenTeams ?? null]
   const rows =
     runId === undefined || isUuid(runId) ? await database.call<OpenApproval>(approvals, values) : []
   return toPage(rows, (row) => [row.since, row.runId, row.ordinal])

@@ -1,7 +1,10 @@
-import { pgTable, text } from 'drizzle-orm/pg-core'
+import { boolean, pgTable, text } from 'drizzle-orm/pg-core'
 import { defaultTeam } from '@celeriac/core'
 
-export const teams = pgTable('teams', { name: text('name').primaryKey() })
+export const teams = pgTable('teams', {
+  name: text('name').primaryKey(),
+  isPrivate: boolean('is_private').notNull().default(false),
+})
 
 /** With the default, whatever an older scheduler creates joins the default team. */
 export const owningTeam = () =>

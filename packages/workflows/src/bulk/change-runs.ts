@@ -22,6 +22,7 @@ import { inputsOf, submitRun } from '../runs/submit-run.ts'
 import { NewestVersions } from './outdated-runs.ts'
 import { planChanges, type PlannedChange } from './plan-changes.ts'
 import { requireRunOwner } from '../teams/admit-writes.ts'
+import { requireReader } from '../teams/admit-reads.ts'
 
 export type ChangeRunsDeps = BackfillDeps & { readonly codeRole: CodeRole }
 
@@ -40,6 +41,7 @@ export async function changeRuns(request: ChangeRunsRequest, deps: ChangeRunsDep
   const outdated = new Set<GridRun>()
   for (const run of runs) {
     const { dagId } = run
+    if (!dags.has(dagId)) await requireReader([{ kind: 'dag', name: dagId }], deps)
     const newest =
       dags.get(dagId) ?? (await NewestVersions.load(await findDag({ idOrName: dagId }, deps), deps.store))
     dags.set(dagId, newest)

@@ -20,6 +20,7 @@ import {
   runTimes,
   type ProblemCode,
 } from '@celeriac/dag'
+import { findReadRefusal, type ReaderDeps } from '../teams/admit-reads.ts'
 
 export interface CallingDocument {
   readonly name: string
@@ -41,13 +42,18 @@ const maxProblems = 50
 export async function checkDagCalls(
   { name, plan, source }: CallingDocument,
   store: Pick<Store, 'findDagVersion'>,
+  reader?: ReaderDeps,
 ): Promise<ProblemView[]> {
   const graph = new CallGraph(name, store)
   const found: { readonly operatorId: string; readonly fault: Fault }[] = []
   for (const operator of plan.operators) {
     if (operator.wait?.kind !== 'run' || found.length >= maxProblems) continue
-    for (const fault of await checkCall(operator, operator.wait, graph))
-      found.push({ operatorId: operator.id, fault })
+    // The other checks quote the parameters and operators of the called DAG.
+    const refusal = reader && (await findReadRefusal({ kind: 'dag', name: operator.wait.dag }, reader))
+    const faults: Fault[] = refusal
+      ? [{ code: 'unknown_dag', path: ['dag'], message: refusal.message }]
+      : await checkCall(operator, operator.wait, graph)
+    for (const fault of faults) found.push({ operatorId: operator.id, fault })
   }
   if (found.length === 0) return []
   // The text is read again only for a document that is refused.

@@ -24,6 +24,7 @@ import { createPinInheritance } from '../inputs/inherited-pins.ts'
 import { inputsOfPlan, type InputsOf } from '../inputs/run-inputs.ts'
 import { findFormerChildren } from './former-children.ts'
 import { admitChild, type StartRuleDeps } from '../teams/admit-starts.ts'
+import { admitInputs } from '../teams/admit-reads.ts'
 
 export interface ChildCreatorDeps extends StartRuleDeps {
   readonly admission: { kick(): void }
@@ -61,8 +62,9 @@ export const childCreator =
         if (called.get(request.dag)?.dag.isArchived && parent.datasets[dagPinKey(request.dag)] === undefined)
           throw dagArchived(request.dag)
         const callee = called.get(request.dag) ?? null
-        if (callee !== null) await admitOnce(parent, callee.dag, deps)
+        const team = callee && (await admitOnce(parent, callee.dag, deps))
         const child = await planChild(request, callee, times)
+        if (callee && team !== null) await admitInputs(callee.dag.plan, child, team, store)
         const datasets = { ...(await inheritPins(child.datasets)), ...toPinNotes('read', request.bases) }
         const former = formerOf(child)
         const origin = inheritOrigin({ kind: 'child', source: parent, step: request.step, former })
@@ -87,12 +89,11 @@ export const childCreator =
   }
 
 /** The items of a list share one version, so they also share one check. */
-const admitted = new WeakSet<CalledVersion>()
+const admitted = new WeakMap<CalledVersion, string | null>()
 
-async function admitOnce(parent: RunHead, dag: CalledVersion, deps: StartRuleDeps): Promise<void> {
-  if (admitted.has(dag)) return
-  await admitChild(parent.dagId, dag, deps)
-  admitted.add(dag)
+async function admitOnce(parent: RunHead, dag: CalledVersion, deps: StartRuleDeps): Promise<string | null> {
+  if (!admitted.has(dag)) admitted.set(dag, await admitChild(parent.dagId, dag, deps))
+  return admitted.get(dag) ?? null
 }
 
 /** The keys are the pins of parents, so an entry is freed when its parent leaves memory. */

@@ -162,7 +162,7 @@ class ProjectChange {
   ): Promise<AppliedDagView> {
     const { document, registered, enabledSchedules } = stored
     await nextTurn()
-    const errors = await checkDagCalls(document, deps.store)
+    const errors = await checkDagCalls(document, deps.store, deps)
     // A cycle of calls would be reported again as one of events.
     if (errors.every(({ code }) => code !== 'dag_cycle')) errors.push(...(await checkSources(document, deps)))
     errors.push(...(await admitCalls(document, deps).then(() => [], toProblems)))

@@ -93,7 +93,7 @@ export async function registerDocument(
   if (!isDraft) await requireTarget(options, store)
   const sent = await readDocument(document, name, deps)
   const read = await bindDatasets({ ...sent, name: chooseDagName(sent, deps) }, deps)
-  const problems = await checkDagCalls(read, store)
+  const problems = await checkDagCalls(read, store, deps)
   if (problems.length > 0) throw invalidDag(problems)
   // Code that is allowed and not stored needs no entry in the audit log.
   const gate = isDryRun && codeGate?.isOpen ? { ...codeGate, admit: () => Promise.resolve() } : codeGate

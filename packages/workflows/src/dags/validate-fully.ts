@@ -44,7 +44,7 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
   const missing = [
     ...(bound?.problems ?? []),
     ...(await checkBundles(bundleUses, deps.artifacts)),
-    ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store)),
+    ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store, deps)),
     ...(follower === undefined ? [] : await checkDocumentSources(follower, deps)),
   ]
   const timesRead = new Set([

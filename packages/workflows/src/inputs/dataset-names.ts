@@ -2,9 +2,9 @@
 import { matchDatasetName, stripTableExtension } from '@celeriac/contracts'
 import { AppError, defaultTeam, type DatasetRecord, type NamedDataset, type Store } from '@celeriac/core'
 import { createHash } from 'node:crypto'
+import { requireReader, type ReaderDeps } from '../teams/admit-reads.ts'
 
-export interface NameDeps {
-  readonly store: Store
+export interface NameDeps extends ReaderDeps {
   readonly teamGuard?: { readonly homeTeams: readonly string[] } | undefined
 }
 
@@ -54,9 +54,10 @@ export async function resolveDatasetId(reference: number | string, scope: NameSc
   throw new AppError('NOT_FOUND_DATASET', message, { details: { name: reference } })
 }
 
-/** Throws NOT_FOUND_DATASET, VALIDATION_DATASET_AMBIGUOUS. */
+/** Throws NOT_FOUND_DATASET, VALIDATION_DATASET_AMBIGUOUS, AUTH_FORBIDDEN. */
 export async function findDataset(reference: number | string, deps: NameDeps): Promise<DatasetRecord> {
   const id = await resolveDatasetId(reference, scopeOfCaller(deps))
+  await requireReader([{ kind: 'dataset', name: String(id) }], deps)
   const [dataset] = await deps.store.findDatasets([id])
   if (dataset !== undefined) return dataset
   throw new AppError('NOT_FOUND_DATASET', 'there is no such data set', { details: { id } })

@@ -24,6 +24,7 @@ import { describePreview } from './describe-preview.ts'
 import { askWorker, type PreviewWorkerDeps, type Unchecked } from './ask-worker.ts'
 import type { GuardDeps } from '../teams/admit-writes.ts'
 import { bindDatasets } from '../dags/bind-datasets.ts'
+import { admitInputs } from '../teams/admit-reads.ts'
 
 export interface PreviewDeps extends ValidationDeps, GuardDeps, PreviewWorkerDeps {
   readonly newId: () => string
@@ -49,7 +50,7 @@ const tooLarge: Unchecked = {
 
 /**
  * Validates a document and has a worker run it on a sample of rows. Nothing is stored. Throws AUTH_FORBIDDEN for code
- * that the caller may not submit.
+ * that the caller may not submit, and for a private team's data.
  */
 export async function previewDocument(
   sent: SentDocument,
@@ -93,6 +94,9 @@ export async function previewDocument(
     return unchecked({ code: 'invalid', message: 'a data set does not exist' }, located)
   }
   const datasets = Object.fromEntries(Object.entries(inputs.datasets).filter(([key]) => !isDagPinKey(key)))
+  const team = await choosePreviewTeam(checked.name, deps)
+  const isolated = deps.teamGuard?.isOn === true && (await deps.store.readPrivacy()).privateTeams.length > 0
+  if (isolated) await admitInputs(plan, { id, ...inputs }, team, deps.store)
   const limits = { rows, runs_code: code, timeout_s: timeoutS }
   const request = {
     id,
@@ -100,7 +104,8 @@ export async function previewDocument(
     context: inputs.context,
     datasets,
     artifact_root: deps.artifacts.root,
-    team: await choosePreviewTeam(checked.name, deps),
+    team,
+    ...(isolated && { isolated }),
     ...limits,
   }
   const answer = await askWorker(request, deps)

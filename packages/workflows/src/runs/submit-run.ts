@@ -78,7 +78,7 @@ export async function submitRun(
   if (submission.redoes) await refuseRenamedWriters(submission.redoes, dag.plan, deps.store)
   const { datasets: own, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const datasets = submission.redoes ? await keepPins(own, dag.plan, submission.redoes, deps.store) : own
-  await admitRun(dag, { id, context, pool: submission.pool }, deps)
+  await admitRun(dag, { id, context, datasets, pool: submission.pool }, deps)
   const span = startSubmitSpan(dag.name, submission.backfillId !== undefined)
   const created = deps.store.createRun({
     id,

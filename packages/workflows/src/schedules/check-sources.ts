@@ -11,6 +11,7 @@ import {
 import { fieldProblem } from '@celeriac/runtime/http'
 import { resolveDatasetId, type NameScope } from '../inputs/dataset-names.ts'
 import { findTarget, traceEvents, type DagEffects, type GraphDeps, type Trail } from './event-graph.ts'
+import { findReadRefusal, objectOfSource, type ReaderDeps } from '../teams/admit-reads.ts'
 
 export interface FollowingDocument extends DagEffects {
   readonly source: string
@@ -91,7 +92,7 @@ async function checkSources(
   sources: readonly EventSource[],
   dag: DagEffects | null,
   reached: ReadonlyMap<string, Trail>,
-  { store }: GraphDeps,
+  deps: ReaderDeps,
 ): Promise<Fault[]> {
   const faults: Fault[] = []
   for (const [index, source] of sources.entries()) {
@@ -100,7 +101,8 @@ async function checkSources(
       faults.push({ ...cycleFault(trail), index })
       continue
     }
-    const message = await describeUnknown(source, dag, store)
+    const refusal = await findReadRefusal(objectOfSource(source), deps)
+    const message = refusal?.message ?? (await describeUnknown(source, dag, deps.store))
     if (message !== null) faults.push({ code: 'unknown_source', message, index })
   }
   return faults

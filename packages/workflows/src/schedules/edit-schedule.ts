@@ -40,7 +40,7 @@ type ScheduleBody = z.output<typeof putScheduleBodySchema>
 export async function createSchedule(
   name: string,
   { when, target, ...input }: ScheduleBody,
-  { store, algorithms, teamGuard }: ScheduleDeps,
+  { store, algorithms, teamGuard, hiddenTeams }: ScheduleDeps,
 ): Promise<ScheduleRecord> {
   await requireValues(target, store, algorithms)
   const spec = await resolveWhen(when, target, { store, teamGuard })
@@ -48,7 +48,7 @@ export async function createSchedule(
   const schedule = { ...settings, name, target: targetOf(target) }
   requireFitting(schedule)
   await refuseArchivedTarget(schedule, store)
-  await requireSources(schedule, { store, algorithms })
+  await requireSources(schedule, { store, algorithms, hiddenTeams })
   // The route's ownership rule has checked the target, whose team gets the schedule.
   return store.createSchedule({ ...schedule, team: teamGuard?.touchedTeam ?? teamGuard?.chooseTeam() })
 }
@@ -56,12 +56,12 @@ export async function createSchedule(
 export async function replaceSchedule(
   known: ScheduleRecord,
   { when, target, ...input }: ScheduleBody,
-  { store, algorithms, teamGuard }: ScheduleDeps,
+  { store, algorithms, teamGuard, hiddenTeams }: ScheduleDeps,
 ): Promise<ScheduleRecord> {
   await requireValues(target, store, algorithms)
   requireOwn(known)
   const spec = await resolveWhen(when, target, { store, teamGuard })
-  return change(known, { store, algorithms }, (before, now) => ({
+  return change(known, { store, algorithms, hiddenTeams }, (before, now) => ({
     settings: requireDue(changedSettings(before, now, spec, input)),
     target: targetOf(target),
   }))
@@ -70,13 +70,15 @@ export async function replaceSchedule(
 export async function patchSchedule(
   name: string,
   body: PatchScheduleBody,
-  { store, algorithms, teamGuard }: ScheduleDeps,
+  { store, algorithms, teamGuard, hiddenTeams }: ScheduleDeps,
 ): Promise<ScheduleRecord> {
   const known = await findSchedule(name, store)
   if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
   if (body.target !== undefined) await requireValues(body.target, store, algorithms)
   const when = body.when && (await resolveWhen(body.when, body.target ?? known.target, { store, teamGuard }))
-  return change(known, { store, algorithms }, (before, now) => patched(before, now, { ...body, when }))
+  return change(known, { store, algorithms, hiddenTeams }, (before, now) =>
+    patched(before, now, { ...body, when }),
+  )
 }
 
 async function resolveWhen(

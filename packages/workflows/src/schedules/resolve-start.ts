@@ -48,9 +48,8 @@ export async function findStarter(target: ScheduleTarget, deps: StartRuleDeps): 
       message: `only the engine sends ${operatorTaskName}; schedule a DAG instead`,
     })
   if (target.kind === 'task')
-    return ({ name }) =>
-      () =>
-        admitScheduledTask(name, target.queue, deps).then(() => ({ kind: 'task', task: target }), toRefusal)
+    return (schedule) => () =>
+      admitScheduledTask(schedule, target.queue, deps).then(() => ({ kind: 'task', task: target }), toRefusal)
   const { dag: idOrName, version } = target
   const dag = await deps.store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
   if (dag === null)
@@ -73,7 +72,7 @@ export async function findStarter(target: ScheduleTarget, deps: StartRuleDeps): 
           valuesOf(schedule, dag.plan),
           inherited?.times ?? timetable?.timesAt(dueAt, intervalStart ?? undefined) ?? runTimes(dueAt),
         )
-        await admitScheduledRun(schedule.name, dag, { id, context: inputs.context }, deps)
+        await admitScheduledRun(schedule, dag, { id, ...inputs }, deps)
         const start = { kind: 'run', dagId: dag.dagId, dagVersion: dag.version, ...inputs } as const
         return inherited === null ? start : startedByEvents(start, inherited, dag.plan)
       } catch (error) {

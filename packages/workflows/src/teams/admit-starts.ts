@@ -13,23 +13,36 @@ import {
   type RunOwner,
   type Store,
   type RunHead,
+  privateObjectError,
+  sourcesOf,
+  type ScheduleRecord,
 } from '@celeriac/core'
-import { requireOwnUses, taskQueueOf, type PlannedRun, type UseDeps } from './plan-uses.ts'
+import { requireOwnUses, taskQueueOf, type UseDeps } from './plan-uses.ts'
+import { admitInputs, objectOfSource, requireUsable, type PinnedRun } from './admit-reads.ts'
 
 export interface StartRuleDeps extends UseDeps {
   /** With one team, no rule applies and nothing is queried. */
   readonly hasTeams?: () => boolean
 }
 
+type Schedule = Pick<ScheduleRecord, 'name' | 'spec'>
 type Version = Pick<DagVersionRecord, 'dagId' | 'version' | 'plan'>
 
 /** The newest version decides, so removing a caller also stops the runs that have pinned an older one. */
 export async function requireCaller(
-  { dagId, name, team }: DagOwner,
+  { dagId, name, team, isPrivate }: DagOwner,
   caller: RunOwner,
   store: Store,
 ): Promise<void> {
   if (team === caller.team) return
+  // A parent shows the results and errors of its child, and a child shows the parameters from its parent.
+  if (isPrivate) throw privateObjectError({ kind: 'dag', name }, team, caller.team)
+  if ((await store.readPrivacy()).privateTeams.includes(caller.team))
+    throw new AppError(
+      'AUTH_FORBIDDEN',
+      `${describeOwner({ kind: 'dag', name }, team)}, where everyone could read what the private team ${caller.team} passes to it; call a copy that ${caller.team} owns`,
+      { details: { kind: 'dag', name, owner: team } },
+    )
   const callers = readCallers((await store.findDagVersion({ idOrName: dagId }))?.document['callers'])
   if (callers !== null && isAllowed(callers, caller)) return
   const message = `${describeOwner({ kind: 'dag', name }, team)}, and does not list ${caller.dag} of the team ${caller.team} as a caller; ask that team to add callers: [${caller.team}]`
@@ -45,17 +58,23 @@ function requireApproval({ version, plan }: Version, { name, isProtected }: DagO
     )
 }
 
-export async function admitChild(parentDagId: string, child: Version, deps: StartRuleDeps): Promise<void> {
-  if (deps.hasTeams?.() !== true) return
+/** Returns the team of the child, or null with one team. */
+export async function admitChild(
+  parentDagId: string,
+  child: Version,
+  deps: StartRuleDeps,
+): Promise<string | null> {
+  if (deps.hasTeams?.() !== true) return null
   const { store } = deps
   const [caller, owner] = await Promise.all([
     store.findDagOwner(parentDagId),
     store.findDagOwner(child.dagId),
   ])
-  if (caller === null || owner === null) return
+  if (caller === null || owner === null) return null
   await requireCaller(owner, { team: caller.team, dag: caller.name }, store)
   requireApproval(child, owner)
   await requireOwnUses(child.plan, owner.team, deps)
+  return owner.team
 }
 
 /** A rerun resumes its failed children without creating them again, so the versions that it has pinned are checked first. */
@@ -74,17 +93,22 @@ export async function admitPinnedChildren(
   }
 }
 
-/** A schedule can name a DAG or a queue before another team gets it. */
-async function requireTeamOfSchedule(name: string, target: Ownership, store: Store): Promise<void> {
+/** A schedule can name a DAG, a queue or a source of events before another team gets it. */
+async function requireTeamOfSchedule(
+  { name, spec }: Schedule,
+  target: Ownership,
+  store: Store,
+): Promise<void> {
   const [schedule] = await store.findOwners([{ kind: 'schedule', name }])
   if (schedule !== undefined && schedule.team !== target.team)
     throw foreignObjectError(target, target.team, schedule.team)
+  await requireUsable(sourcesOf({ spec }).map(objectOfSource), [target.team], store)
 }
 
 export async function admitScheduledRun(
-  schedule: string,
+  schedule: Schedule,
   dag: Version,
-  run: PlannedRun,
+  run: PinnedRun,
   deps: StartRuleDeps,
 ): Promise<void> {
   const owner = deps.hasTeams?.() === true ? await deps.store.findDagOwner(dag.dagId) : null
@@ -92,10 +116,11 @@ export async function admitScheduledRun(
   await requireTeamOfSchedule(schedule, { kind: 'dag', ...owner }, deps.store)
   requireApproval(dag, owner)
   await requireOwnUses(dag.plan, owner.team, deps, run)
+  await admitInputs(dag.plan, run, owner.team, deps.store)
 }
 
 export async function admitScheduledTask(
-  schedule: string,
+  schedule: Schedule,
   queue: string | null,
   deps: StartRuleDeps,
 ): Promise<void> {

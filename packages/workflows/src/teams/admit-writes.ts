@@ -22,9 +22,9 @@ import { requireCaller, admitPinnedChildren } from './admit-starts.ts'
 import { requireOwnUses, type PlannedRun, type UseDeps } from './plan-uses.ts'
 import type { TeamGuard } from './team-guard.ts'
 import { findWeakening } from './weakened-approvals.ts'
+import { admitInputs, type PinnedRun, type ReaderDeps } from './admit-reads.ts'
 
-export interface GuardDeps {
-  readonly store: Store
+export interface GuardDeps extends ReaderDeps {
   /** The HTTP pipeline adds it to each request that may write. */
   readonly teamGuard?: TeamGuard | undefined
   /** The connections of the live workers. */
@@ -93,7 +93,10 @@ export async function requireRunOwner(
   const head = deps.teamGuard?.isOn ? await deps.store.findRunHead(runId.toLowerCase()) : null
   if (head === null) return null
   const owner = await requireDagOwner(head.dagId, deps, runsAgain ? { version: head.dagVersion } : {})
-  if (owner !== null && runsAgain) await admitPinnedChildren(head, owner, deps.store)
+  if (owner === null || !runsAgain) return owner
+  await admitPinnedChildren(head, owner, deps.store)
+  const dag = await deps.store.findDagVersion({ idOrName: head.dagId, version: head.dagVersion })
+  if (dag !== null) await admitInputs(dag.plan, head, owner.team, deps.store)
   return owner
 }
 
@@ -139,7 +142,7 @@ async function requireCallees(plan: DagPlan, caller: RunOwner, store: Store): Pr
 /** Checks a run with its parameters filled in. */
 export async function admitRun(
   { dagId, name, version, plan }: DagVersionRecord,
-  run: PlannedRun,
+  run: PinnedRun,
   deps: GuardDeps & UseDeps,
 ): Promise<void> {
   if (deps.teamGuard === undefined) return
@@ -148,6 +151,7 @@ export async function admitRun(
   requireConnections(plan, run, runOwner, deps)
   if (owner === null) return
   await requireOwnUses(plan, owner.team, deps, run)
+  await admitInputs(plan, run, owner.team, deps.store)
   await requireCallees(plan, runOwner, deps.store)
 }
 

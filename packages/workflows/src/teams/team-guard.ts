@@ -29,6 +29,10 @@ export class TeamGuard {
     return this.#roles.length > 1
   }
 
+  get chosenTeam(): string | undefined {
+    return this.#chosen
+  }
+
   /** True with one team, and for an admin of the installation who has chosen none. */
   get isUnlimited(): boolean {
     return !this.isOn || (this.#chosen === undefined && this.isAdminOf(defaultTeam))

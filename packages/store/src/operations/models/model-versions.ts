@@ -3,6 +3,7 @@ import type { Operation, Statement } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
 import { epochMs, epochMsOrNull } from '../../schema/columns.ts'
 import { modelAliases, modelVersions } from '../../schema/index.ts'
+import { isVisible } from '../teams/privacy.ts'
 
 /** Columns of a model version as the port's record. */
 export const modelVersionColumns = {
@@ -63,6 +64,7 @@ export const listModelVersions: Operation<'listModelVersions'> = async (database
           query.team === undefined
             ? undefined
             : sql`${modelVersions.name} in (select m.name from models m where m.team = ${query.team})`,
+          isVisible(sql`(select m.team from models m where m.name = ${modelVersions.name})`, query),
           query.runId === undefined ? undefined : eq(modelVersions.runId, query.runId),
           after === null ? undefined : lt(modelVersions.id, after[0]),
         ),

@@ -3,6 +3,7 @@ import type { Operation } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
 import { epochMs, epochMsOrNull, fromEpochMs } from '../../schema/columns.ts'
 import { notifications } from '../../schema/index.ts'
+import { isVisible } from '../teams/privacy.ts'
 
 export const notificationColumns = {
   ...getTableColumns(notifications),
@@ -10,6 +11,13 @@ export const notificationColumns = {
   nextAttemptAt: epochMsOrNull(notifications.nextAttemptAt),
   finishedAt: epochMsOrNull(notifications.finishedAt),
 }
+
+/** A firing that failed has no run, and a run may have been deleted. */
+const owningTeam = sql`coalesce(
+  (select d.team from runs r join dags d on d.id = r.dag_id where r.id = ${notifications.runId}),
+  (select s.team from schedules s where s.name = ${notifications.run} -> 'firing' ->> 'schedule'),
+  (select d.team from dags d where d.name = ${notifications.run} ->> 'dag')
+)`
 
 export const listNotifications: Operation<'listNotifications'> = async (
   database,
@@ -23,6 +31,7 @@ export const listNotifications: Operation<'listNotifications'> = async (
     state === undefined ? undefined : eq(notifications.state, state),
     runId === undefined ? undefined : eq(notifications.runId, runId),
     withoutApprovals === true ? ne(notifications.event, 'approval') : undefined,
+    isVisible(owningTeam, page),
   )
   const rows = await database.query((db) =>
     db

@@ -16,7 +16,8 @@ const byName: Statement = {
 // An empty text comes before every name: the first page needs no other statement.
 const page: Statement = {
   name: 'list_schedules',
-  text: `select ${scheduleColumns} from schedules s where s.name > $1 and ($3::text is null or s.team = $3) order by s.name limit $2`,
+  text: `select ${scheduleColumns} from schedules s where s.name > $1 and ($3::text is null or s.team = $3)
+    and s.team <> all($4::text[]) order by s.name limit $2`,
 }
 
 // Index: `schedules_of_dag`. A target names its DAG by id, in any case, or by its exact name.
@@ -62,7 +63,12 @@ export const findSchedule: Operation<'findSchedule'> = async (database, name) =>
 /** Entries by name. Index: `schedules_name_key`. */
 export const listSchedules: Operation<'listSchedules'> = async (database, query) => {
   const { after, rowLimit, toPage } = readPageRequest('schedules', ['text'], query)
-  const rows = await database.call<ScheduleRecord>(page, [after?.[0] ?? '', rowLimit, query.team ?? null])
+  const rows = await database.call<ScheduleRecord>(page, [
+    after?.[0] ?? '',
+    rowLimit,
+    query.team ?? null,
+    query.hiddenTeams ?? [],
+  ])
   return toPage(rows, ({ name }) => [name])
 }
 

@@ -40,6 +40,7 @@ export function matchesFilter(filter: CallFilter): SQL {
   if (searchText !== undefined)
     conditions.push(sql`(strpos(lower(name), lower(${toIndexKey(searchText)}::text collate "C")) > 0
       or starts_with(task_id, ${toIndexKey(searchText)}) or strpos(error_text, ${toSearchText(searchText)}) > 0)`)
+  if (filter.hiddenQueues?.length) conditions.push(sql`queue not in ${filter.hiddenQueues.map(toIndexKey)}`)
   if (isRetried !== undefined) conditions.push(sql`is_retried = ${isRetried}`)
   return sql.join(conditions, sql` and `)
 }

@@ -16,6 +16,7 @@ import type { Operation, Queryable } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { storableJson } from '../../storable-json.ts'
 import { dagIdOf } from '../find-dag-version.ts'
+import { updatePrivacyMarker } from './privacy.ts'
 
 const tables = {
   dag: 'dags',
@@ -38,13 +39,17 @@ async function readOwners(db: Queryable, objects: readonly Owned[]): Promise<Own
     (kind) =>
       sql`when ${kind} then (select t.team from ${tableOf(kind)} where ${hasName(kind, sql`o.name`)})`,
   )
-  const rows = await rowsOf<Owned & { readonly team: string | null }>(
+  const rows = await rowsOf<Owned & { readonly team: string | null; readonly isPrivate: boolean | null }>(
     db,
-    sql`select o.kind, o.name, case o.kind ${sql.join(lookups, sql` `)} end as team
-      from json_to_recordset(${storableJson(objects)}::json) as o (kind text, name text)`,
+    sql`select f.*, (select p.is_private from teams p where p.name = f.team) as "isPrivate" from (
+      select o.kind, o.name, case o.kind ${sql.join(lookups, sql` `)} end as team
+      from json_to_recordset(${storableJson(objects)}::json) as o (kind text, name text) offset 0
+    ) f`,
   )
-  return rows.flatMap(({ kind, name, team }) =>
-    team !== null || kind === 'pool' || kind === 'queue' ? { kind, name, team: team ?? defaultTeam } : [],
+  return rows.flatMap(({ kind, name, team, isPrivate }) =>
+    team !== null || kind === 'pool' || kind === 'queue'
+      ? { kind, name, team: team ?? defaultTeam, ...(isPrivate && { isPrivate }) }
+      : [],
   )
 }
 
@@ -56,6 +61,7 @@ async function readDagOwner(db: Queryable, dagId: SQL): Promise<DagOwner | null>
     db,
     sql`
       select d.id as "dagId", d.name, d.team, d.latest_version as "newestVersion",
+        (select p.is_private from teams p where p.name = d.team) as "isPrivate",
         (select v.content_hash from dag_versions v where v.dag_id = d.id and v.version = d.latest_version) as "contentHash",
         exists (
           select 1 from approval_steps s where s.dag_id = d.id and s.dag_version = d.latest_version and s.role = 'admin'
@@ -126,4 +132,5 @@ export const deleteTeam: Operation<'deleteTeam'> = (database, team) =>
         )
     }
     await db.execute(sql`delete from teams where name = ${team}`)
+    await updatePrivacyMarker(db)
   })

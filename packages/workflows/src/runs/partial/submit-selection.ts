@@ -23,6 +23,8 @@ import { findReplacedRun, standInFor } from '../replacement.ts'
 import { inputsOf, submitRun, type Submission, type SubmissionDeps } from '../submit-run.ts'
 import { planRun, type PlanDeps, type RunPlan } from './plan-run.ts'
 import { takeOutputs } from './take-outputs.ts'
+import { listPinnedObjects, requireReader, requireUsable } from '../../teams/admit-reads.ts'
+import { findDagScope } from '../../inputs/dataset-names.ts'
 
 type Deps = SubmissionDeps & PlanDeps
 
@@ -47,8 +49,10 @@ export async function planSelection(
   const { dag, parameters, isDraft, isDryRun, replaces } = run
   if (replaces !== undefined && replaces !== selection.reuse)
     throw new AppError('VALIDATION_BODY_INVALID', 'reuse and replaces must name the same run')
+  await requireReader([{ kind: 'dag', name: dag.dagId ?? dag.name }], deps)
   const replaced = replaces === undefined ? null : await findReplacedRun(replaces, run, deps)
   const trial = { ...(isDraft && { isDraft }), ...(isDryRun && { isDryRun }) }
+  const findTeams = async () => (await findDagScope(dag.dagId ?? dag.name, deps)).teams
   const planned = await planRun(
     {
       dagId: dag.dagId,
@@ -61,6 +65,8 @@ export async function planSelection(
         if (source === null)
           return { ...trial, ...(await inputsOf(runId, { dag, parameters, times: run.times }, deps)) }
         const { head } = source
+        if (head.dagId !== dag.dagId)
+          await requireUsable([{ kind: 'dag', name: head.dagId }], await findTeams(), deps.store)
         const inherited = head.context && inheritedValues(head.context, source.plan, dag.plan)
         const asked = {
           dag,
@@ -86,6 +92,7 @@ export async function planSelection(
     },
     deps,
   )
+  await requireReader(listPinnedObjects(planned.given.datasets), deps)
   return { ...planned, replaced }
 }
 
