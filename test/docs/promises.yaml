@@ -289,6 +289,13 @@ pages:
 
   docs/operations/security.md:
     promises:
+      - says: [Only members and admins read a private team's data]
+        tests:
+          - test/e2e/secrets.journey.ts > no route shows a private team's data to another team
+          - apps/scheduler/test/starts/teams.itest.ts > is closed to requests that read without a GET
+          - apps/scheduler/test/starts/teams.itest.ts > gives nothing to another team's work, even if a member starts it
+          - apps/scheduler/test/starts/teams.itest.ts > gives nothing to the schedules, events and child runs that others had before
+          - packages/operators/tests/test_cache.py > test_isolated_teams_neither_take_nor_quote_the_entries_of_others
       - says: [Only the owning team writes]
         tests:
           - apps/scheduler/test/api/every-route-teams.itest.ts > every writing route has an ownership rule, and only routes that record no change go unchecked

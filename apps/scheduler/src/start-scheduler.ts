@@ -153,6 +153,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     workers,
     checkParams: (operator) => checkFilledParams(operator, parts.algorithms),
     dryRun: createDryRunRules(parts.algorithms),
+    hasPrivateTeams: (): boolean => accounts.teams.privateNames.length > 0,
     viewPorts: createViewPorts(parts.algorithms, parts.tableViews ?? 'auto', workers),
     createChildren: childCreator({ store, algorithms: parts.algorithms, admission, topology, hasTeams }),
     onCommitted: (runs) => {

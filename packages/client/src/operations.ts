@@ -102,7 +102,7 @@ export const operations = {
     { query: 'downloadQuery' },
   ],
   listTeams: ['GET /teams', 'teamList'],
-  addTeam: ['PUT /teams/{team}', 'team'],
+  addTeam: ['PUT /teams/{team}', 'team', { body: 'teamBody' }],
   removeTeam: ['DELETE /teams/{team}', 'team'],
   grantTeamRole: ['PUT /teams/{team}/members/{id}', 'teamMember', { body: 'teamMemberBody' }],
   revokeTeamRole: ['DELETE /teams/{team}/members/{id}', 'teamMember'],

@@ -42,6 +42,7 @@ export interface EngineDeps {
   readonly dryRun?: DryRunRules
   /** Returns the output ports on which the operator may commit a view, if there are any. */
   readonly viewPorts?: (run: Run, operator: PlanOperator) => readonly number[] | undefined
+  readonly hasPrivateTeams?: () => boolean
   /** Replaces the artifact store for the files that the engine writes itself. */
   readonly putArtifact?: (uri: string, content: AsyncIterable<string>) => Promise<void>
   /** Is told what each batch has stored, before anything is published. It must return at once. */

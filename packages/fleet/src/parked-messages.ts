@@ -25,7 +25,14 @@ export async function listParked(limit: number, reader: Reader, fleet: Fleet): P
   const argumentsOf = await loadRecordedArguments(ids, reader, fleet)
   return {
     items: messages
-      .map((message) => ({ ...message, ...argumentsOf(message.attempt_id) }))
+      .map((message) => ({
+        ...message,
+        ...argumentsOf(message.attempt_id),
+        // A parser's error may quote the body.
+        ...(reader.hiddenQueues?.includes(message.queue) && {
+          problem: 'only its private team may read the details',
+        }),
+      }))
       .toSorted((a, b) => (a.parked_at ?? '').localeCompare(b.parked_at ?? '')),
     total: lists.reduce((sum, { total }) => sum + total, 0),
     complete: sites.length === fleet.sites.length,

@@ -38,6 +38,7 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
   }),
   defineRoute('GET /metrics', {
     operationId: 'metrics',
+    reads: 'shared',
     summary: 'Metrics in the Prometheus text format. Requests from other machines need a token.',
     access: 'loopback',
     answers: { 200: { description: 'All metrics', contentType: 'text/plain' } },
@@ -55,6 +56,7 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
 export const openApiRoute = (others: () => readonly Route[]): Route<HealthDeps> =>
   defineRoute('GET /api/openapi.json', {
     operationId: 'openapi',
+    reads: 'shared',
     summary: 'This API as an OpenAPI 3.1 document.',
     access: 'viewer',
     answers: { 200: { description: 'The document', schema: jsonObjectSchema } },

@@ -28,6 +28,7 @@ export interface FleetDeps extends ConnectionCheckDeps {
   readonly workers: () => readonly WorkerInfo[]
   readonly fleet: Fleet
   readonly teamGuard?: TeamGuard
+  readonly hiddenQueues?: readonly string[]
 }
 
 const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null && mayUse(caller, 'editor') })
@@ -73,6 +74,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute('GET /api/v1/workers', {
     ...read,
     operationId: 'listWorkers',
+    reads: 'shared',
     summary: 'Lists the workers on both brokers, including Python Celery workers.',
     answers: { 200: { description: 'All recently seen workers', schema: api.workerListSchema } },
     errors: [],
@@ -85,11 +87,12 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute('GET /api/v1/workers/{worker}', {
     ...ofWorker,
     operationId: 'getWorker',
+    reads: 'in_handler',
     summary: 'Asks a worker for its statistics, its registered tasks and the tasks that it holds.',
     answers: { 200: { description: 'Its state and its answers', schema: api.workerDetailsSchema } },
     examples: { WorkerDetails: { state: 'not_answering', worker: exampleWorker, ...exampleNoAnswers } },
-    handle: ({ params, query, caller }, { fleet }) =>
-      ok(inspectWorker({ ...params, ...query }, toReader(caller), fleet)),
+    handle: ({ params, query, caller }, { fleet, hiddenQueues }) =>
+      ok(inspectWorker({ ...params, ...query }, { ...toReader(caller), hiddenQueues }, fleet)),
   }),
   defineRoute('GET /api/v1/workers/{worker}/settings', {
     ...ofWorker,
@@ -134,6 +137,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute('GET /api/v1/queues', {
     ...read,
     operationId: 'listQueues',
+    reads: 'shared',
     summary: 'Lists the queues that the engine, workers, DAGs, schedules and recorded calls name.',
     answers: { 200: { description: 'All queues', schema: api.queueListSchema } },
     examples: {
@@ -167,6 +171,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute('GET /api/v1/queues/counts', {
     ...read,
     operationId: 'countQueue',
+    reads: 'shared',
     summary: 'Counts the calls in a queue of plain tasks, and waits a second for the answers of workers.',
     query: api.queueQuerySchema,
     answers: { 200: { description: 'The counts', schema: api.queueCountsSchema } },
@@ -213,11 +218,13 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute('GET /api/v1/parked-messages', {
     ...read,
     operationId: 'listParkedMessages',
+    reads: 'in_handler',
     summary: 'Lists parked messages without removing them.',
     query: api.parkedQuerySchema,
     answers: { 200: { description: 'The first parked messages', schema: api.parkedListSchema } },
     examples: { ParkedList: { items: [], total: 0, complete: true } },
-    handle: ({ query, caller }, { fleet }) => ok(listParked(query.limit, toReader(caller), fleet)),
+    handle: ({ query, caller }, { fleet, hiddenQueues }) =>
+      ok(listParked(query.limit, { ...toReader(caller), hiddenQueues }, fleet)),
   }),
   defineRoute('POST /api/v1/parked-messages/replay', {
     operationId: 'replayParkedMessages',
@@ -248,6 +255,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute('GET /api/v1/partitions', {
     ...read,
     operationId: 'listPartitions',
+    reads: 'shared',
     summary: "Lists the engine's partitions with their schedulers and open runs.",
     answers: { 200: { description: 'All partitions', schema: api.partitionListSchema } },
     errors: [],
@@ -258,6 +266,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   }),
   defineRoute('GET /api/v1/connections', {
     operationId: 'listConnections',
+    reads: 'shared',
     summary: 'Lists the connections of the live workers, without their addresses and secrets.',
     access: 'viewer',
     answers: { 200: { description: 'All connections', schema: api.connectionListSchema } },
@@ -268,6 +277,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   }),
   defineRoute('POST /api/v1/connections/check', {
     operationId: 'checkConnections',
+    reads: 'shared',
     summary: 'Tries each connection from every worker that has it, and waits for the results.',
     access: 'editor',
     ownership: 'in_handler',

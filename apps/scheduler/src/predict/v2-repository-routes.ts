@@ -88,6 +88,7 @@ export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
   defineRoute('POST /v2/repository/index', {
     ...v2Route,
     operationId: 'v2Index',
+    reads: 'filtered',
     summary: 'Lists model versions, by name and number.',
     access: 'viewer',
     ownership: 'unowned',
@@ -116,6 +117,7 @@ export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
   defineRoute('GET /v2/models/stats', {
     ...v2Route,
     operationId: 'v2AllStatistics',
+    reads: 'filtered',
     summary: 'Requests, rows and times of all model versions, since this scheduler started.',
     access: 'viewer',
     answers: { 200: { description: 'The statistics', schema: v2StatisticsSchema } },
@@ -151,6 +153,7 @@ export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
     defineRoute(`GET ${path}/stats`, {
       ...v2Route,
       operationId: `v2Statistics${suffix}`,
+      reads: 'model',
       summary: 'Requests, rows and times of a model, since this scheduler started.',
       access: 'viewer',
       params,

@@ -81,7 +81,9 @@ export async function runPreviewStep(step: Step, deps: StepDeps): Promise<StepRe
       datasets: request.datasets,
       context,
       connectionNames,
-      ...(request.team !== undefined && { owner: { team: request.team } }),
+      ...(request.team !== undefined && {
+        owner: { team: request.team, ...(request.isolated && { isolated: true }) },
+      }),
       softTimeLimitS: limitS,
       timeLimitS: limitS + killGraceS,
       preview: {

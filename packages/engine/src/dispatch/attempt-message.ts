@@ -118,7 +118,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
           ? { jobResources: operator.resources }
           : { resources: operator.resources })),
       ...(operator.conf && { conf: operator.conf }),
-      ...(run.owner && { owner: run.owner }),
+      ...(run.owner && { owner: deps.hasPrivateTeams?.() ? { ...run.owner, isolated: true } : run.owner }),
       ...(operator.connectionParams && { connectionNames: connectionsOf(operator, run.head) }),
       ...(sensitiveInputs.length > 0 && { sensitiveInputs }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),

@@ -52,6 +52,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/logout', {
     operationId: 'logout',
+    reads: 'shared',
     summary: 'Revokes the token that the request is sent with.',
     description: 'The configured admin token cannot be revoked: the count is then 0.',
     access: 'viewer',
@@ -66,6 +67,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/logout-all', {
     operationId: 'logoutAll',
+    reads: 'shared',
     summary: "Ends all of the user's logins, including this one. API tokens stay valid.",
     access: 'viewer',
     ownership: 'unowned',
@@ -77,6 +79,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/password', {
     operationId: 'changePassword',
+    reads: 'shared',
     summary: 'Changes the password of the user who has logged in.',
     description:
       "Ends the user's other logins. The current login and API tokens stay valid. Wrong current passwords are throttled like failed logins.",
@@ -97,6 +100,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('GET /api/v1/auth/me', {
     operationId: 'me',
+    reads: 'shared',
     summary: "Returns the owner and permissions of the request's token.",
     access: 'viewer',
     predictionTokens: 'any',

@@ -85,6 +85,7 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/session/links', {
     operationId: 'createSessionLink',
+    reads: 'shared',
     summary: 'A link that signs the caller in on the console, once, within ten minutes.',
     access: 'viewer',
     ownership: 'unowned',

@@ -17,6 +17,7 @@ const dayMs = 86_400_000
 export const tokenRoutes: readonly Route<AccountDeps>[] = [
   defineRoute('GET /api/v1/tokens', {
     operationId: 'listTokens',
+    reads: 'shared',
     summary: "Lists the caller's API tokens, or those of all users, newest first.",
     access: 'viewer',
     query: tokensQuerySchema,
@@ -28,6 +29,7 @@ export const tokenRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/tokens', {
     operationId: 'createToken',
+    reads: 'shared',
     summary: 'Creates an API token, limited to the permissions of its creator.',
     description: 'Requires a login or the configured admin token: API tokens cannot create tokens.',
     access: 'viewer',
@@ -41,16 +43,18 @@ export const tokenRoutes: readonly Route<AccountDeps>[] = [
       const { expires_in_days: days, ...wish } = body
       const lifetimeMs = days === null ? null : days * dayMs
       const guard = await accounts.teams.openGuard(known(caller), headers)
-      // A token that cannot write needs no team.
+      // A token that cannot write needs no team, unless it is meant to read a private one.
       const onlyReads =
         (wish.role ?? known(caller).role) === 'viewer' || wish.scopes?.every((scope) => scope === 'read')
-      const team = onlyReads || wish.models ? undefined : guard.chooseTeam()
+      const readTeam = accounts.teams.privateNames.length > 0 ? guard.chosenTeam : undefined
+      const team = wish.models ? undefined : onlyReads ? readTeam : guard.chooseTeam()
       const made = await accounts.tokens.create({ ...wish, team, lifetimeMs }, known(caller), { address })
       return { status: 201, body: { secret: made.secret, token: tokenView(made.token) } }
     },
   }),
   defineRoute('DELETE /api/v1/tokens/{id}', {
     operationId: 'revokeToken',
+    reads: 'shared',
     summary: "Revokes one of the caller's tokens; admins can revoke any token. Safe to repeat.",
     description: 'Other schedulers may accept it for up to 5 more seconds.',
     access: 'viewer',
