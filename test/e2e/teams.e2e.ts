@@ -207,6 +207,9 @@ test("a private team's files are closed to the paths of others, and the console 
   const browser = await startBrowser()
   onTestFinished(() => browser.close())
   const console = await Console.open(browser, { server: growth.url, token: growth.token })
-  for (const path of [`/runs/${id}`, '/dags/nightly', '/datasets/7', '/models/churn'])
-    await (await console.goto(path)).getByText('only its members may read it').first().waitFor()
+  const page = await console.goto('/runs')
+  for (const path of [`/runs/${id}`, '/dags/nightly', '/datasets/7', '/models/churn']) {
+    await page.goto(growth.url + path)
+    await page.getByText('This belongs to the private team risk').first().waitFor()
+  }
 })

@@ -32,7 +32,8 @@ const folderOrders = {
     ['api'],
   ],
   workflows: [
-    ['inputs', 'pools', 'tasks', 'teams'],
+    ['teams'],
+    ['inputs', 'pools', 'tasks'],
     ['children', 'schedules'],
     ['dags'],
     ['attention', 'preview', 'tables'],

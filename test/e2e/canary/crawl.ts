@@ -97,7 +97,7 @@ async function read(
 }
 
 const isEmptyList = (body: string): boolean =>
-  /^(\[\]|\{"items":\[\]|\{"attempt":\d+,"lines":\[\])/.test(body)
+  /^(\[\]|\{("\w+":\[\],)*"items":\[\]|\{"attempt":\d+,"lines":\[\])/.test(body)
 
 type Listed = Readonly<Record<string, unknown>>
 

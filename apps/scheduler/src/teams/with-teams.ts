@@ -57,7 +57,7 @@ function showOwners(
       throw new AppError(
         'AUTH_FORBIDDEN',
         `the team ${team} is private; ask an admin to add you, or use a token of that team`,
-        { details: { owner: team, private: true } },
+        { details: { private_team: team } },
       )
     const isShown = (owner: string): boolean => owner === (team ?? owner) && !hiddenTeams.includes(owner)
     const answer = await handle(input, deps)

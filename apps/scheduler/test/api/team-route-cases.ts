@@ -7,7 +7,7 @@ const before = ({ api }: World) => api.call('PUT', path)
 
 export const teamRouteCases = (notJson: NonNullable<RouteCase['bad']>): Record<string, RouteCase> => ({
   listTeams: { good: () => ({ path: '/api/v1/teams', status: 200 }) },
-  addTeam: { good: () => ({ path, status: 200 }) },
+  addTeam: { good: () => ({ path, status: 200 }), bad: [['privacy as text', 400, json({ private: 'yes' })]] },
   grantTeamRole: {
     before,
     good: () => ({ path: `${path}/members/changed`, status: 200, options: json({ role: 'editor' }) }),

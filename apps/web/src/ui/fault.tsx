@@ -19,6 +19,8 @@ export function Fault({ error, onRetry }: FaultProps) {
   const { t } = useTranslation()
   if (error === null || error === undefined) return null
   const known = error instanceof ApiError ? error : null
+  const team = known?.details['private_team']
+  if (typeof team === 'string') return <Note tone="warn">{t('team.onlyMembers', { team })}</Note>
   const explain = ({ message }: Error): string => (missingFile.test(message) ? t('error.outdated') : message)
   return (
     <div className={styles['fault']} role="alert">

@@ -54,7 +54,7 @@ export const privateObjectError = ({ kind, name }: Owned, owner: string, team?: 
   new AppError(
     'AUTH_FORBIDDEN',
     `${describeOwner({ kind, name }, owner)}, which is private, so ${team === undefined ? 'only its members may read it; ask an admin to add you, or use a token of that team' : `the team ${team} cannot use it; choose another, or act for ${owner} if you are a member`}`,
-    { details: { kind, name, owner, private: true } },
+    { details: { kind, name, owner, ...(team === undefined ? { private_team: owner } : { team }) } },
   )
 
 export const listAdminApprovals = ({ operators }: Pick<DagPlan, 'operators'>): PlanOperator[] =>
