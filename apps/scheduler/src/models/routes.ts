@@ -34,6 +34,7 @@ export interface ModelDeps {
 export const modelRoutes: readonly Route<ModelDeps>[] = [
   defineRoute('GET /api/v1/models', {
     operationId: 'listModels',
+    reads: 'filtered',
     summary: 'Lists model versions, newest first.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -45,6 +46,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}', {
     operationId: 'getModel',
+    reads: 'model',
     summary: 'A model version: by number, by alias, or the newest.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -58,6 +60,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/versions/{version}', {
     operationId: 'getModelVersion',
+    reads: 'model',
     summary: 'A model version with its lineage.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -70,6 +73,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/versions/{version}/download', {
     operationId: 'downloadModelVersion',
+    reads: 'model',
     summary: 'The files of a model version: description, model, transforms, scorer, sample.',
     description:
       'One folder, `<name>-<version>`. `model.joblib` is a pickle: load it only where you trust who trained it.',
@@ -94,6 +98,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/route', {
     operationId: 'getModelRoute',
+    reads: 'model',
     summary: "Returns the model's aliases, and how requests without a version are routed.",
     access: 'viewer',
     params: modelParams,
@@ -109,6 +114,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/changes', {
     operationId: 'listModelChanges',
+    reads: 'model',
     summary: "Lists a model's history, newest first.",
     access: 'viewer',
     params: modelParams,
