@@ -18,6 +18,7 @@ function describeChange(answer: object): JsonObject {
 export const pauseRoutes: readonly Route<{ readonly fleet: Fleet }>[] = [
   defineRoute('GET /api/v1/worker-pauses', {
     operationId: 'listWorkerPauses',
+    reads: 'shared',
     summary: 'Lists the workers, hosts and labels that are paused.',
     access: 'viewer',
     answers: { 200: { description: 'All pauses', schema: api.workerPauseListSchema } },

@@ -39,6 +39,7 @@ const exampleDay = {
 export const modelMonitoringRoutes: readonly Route<MonitoringDeps>[] = [
   defineRoute('GET /api/v1/models/{name}/log', {
     operationId: 'getPredictionLog',
+    reads: 'model',
     summary: 'Shows the settings of the prediction log.',
     access: 'viewer',
     params: modelParams,
@@ -144,6 +145,7 @@ export const modelMonitoringRoutes: readonly Route<MonitoringDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/days', {
     operationId: 'listModelDays',
+    reads: 'model',
     summary: 'Lists the error of each version by day, as `monitor_model` has recorded it.',
     access: 'viewer',
     params: modelParams,

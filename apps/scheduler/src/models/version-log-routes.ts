@@ -15,6 +15,7 @@ const mostLines = 1_000
 export const versionLogRoutes: readonly Route<VersionLogDeps>[] = [
   defineRoute('GET /api/v1/models/{name}/versions/{version}/logs', {
     operationId: 'getModelLogs',
+    reads: 'model',
     summary: "Returns the latest output of a version's code, with its loads and failures.",
     description: 'Predict workers keep these lines in memory until they stop. Known secrets are masked.',
     // A model's code and its errors may quote the rows of other callers.
