@@ -10,7 +10,6 @@ import {
   reportSetAside,
   UndeliveredConsumer,
   WorkerRegistry,
-  explainView,
   DeclarationRecorder,
 } from '@celeriac/engine'
 import {
@@ -27,8 +26,7 @@ import {
   startServices,
   systemClock,
 } from '@celeriac/runtime'
-import { defaultHttpTimes } from '@celeriac/runtime/http'
-import { createPredictions, ModelMemory, PredictionCounts, reportLiveErrors } from '@celeriac/serving'
+import { createPredictions, reportLiveErrors } from '@celeriac/serving'
 import { Fleet, keepWorkerPauses, reportTaskBacklog } from '@celeriac/fleet'
 import {
   createTaskBroker,
@@ -66,17 +64,10 @@ import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
 import { Retention } from './housekeeping/retention.ts'
 import { notificationMetricTable } from './notifications/metrics.ts'
 import { Notifier } from './notifications/notifier.ts'
-import { createApi } from './api/api.ts'
-import { httpMeter } from './http/metrics.ts'
 import { reportPlatform } from './platform-metrics.ts'
-import { readinessOf, taskBrokerChecks, type Readiness } from './api/health-routes.ts'
-import { parseModelSetting } from './predict/model-setting.ts'
+import { taskBrokerChecks } from './api/health-routes.ts'
 import type { SchedulerParts } from './scheduler-parts.ts'
-import { createConnectionLookups } from './fleet/connection-lookups.ts'
-import { ModelSwitch } from './models/model-switch.ts'
-
-const maxDatasetBytes = 4 * 1024 ** 3
-const maxModelBytes = 1024 ** 3
+import { wireApi } from './wire-api.ts'
 
 export interface RunningScheduler {
   /** Address of the API. */
@@ -226,7 +217,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'retention' }),
     metrics: metrics.register(retentionMetricTable),
   })
-  const { oidc = null, basePath = '' } = parts
+  const { oidc = null } = parts
   const identityProvider = oidc === null ? undefined : new OidcProvider(oidc, parts.token)
   const accounts = new Accounts({
     ...parts,
@@ -235,117 +226,32 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'accounts' }),
     metrics: metrics.register(accountMetricTable),
   })
-  const { algorithms, artifacts, version, corsOrigins, isBehindProxy, invocationsModel = null } = parts
-  const coding = { artifacts, accounts, codeRole: parts.codeRole ?? 'admin' }
-  const times = defaultHttpTimes
-  const http = { clock, newId, logger: logger.child({ component: 'http' }) }
-  const changing = { ...http, store, broker, topology, basePath }
-  const submitting = {
-    ...changing,
-    algorithms,
-    documents,
-    ...createConnectionLookups(() => workers.live(), groups),
-    hasTeams,
+  const api = wireApi(parts, {
+    accounts,
     admission,
+    artifactProbe,
+    checkTaskBroker,
+    documents,
+    engine,
+    fleetView,
+    intake,
+    liveFeed,
+    locks,
+    notifier,
+    pools,
+    predictions,
+    probe,
+    recorder,
+    retention,
+    workers,
+    broker,
+    taskBroker,
     hasTaskBroker,
-  }
-  const predictionCounts = new PredictionCounts(predictions.gateway, clock)
-  const predicting = { ...http, predictions: predictionCounts }
-  const readiness = (purpose?: 'predictions'): Promise<Readiness> =>
-    readinessOf(
-      {
-        probe,
-        intake,
-        checkTaskBroker,
-        artifactProbe,
-        ...(parts.hasWorker === true && { predictions: predictions.health }),
-        isCutOffAlone: engine.isCutOffAlone,
-      },
-      purpose,
-    )
-  const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy, basePath }
-  const api = createApi(
-    { ...pipeline, store, history, topology, observeRequest: httpMeter(metrics) },
-    {
-      dags: { ...submitting, ...coding, workers: () => workers.live() },
-      bundles: { ...coding, store },
-      runs: { ...submitting, ...coding, workers: () => workers.live() },
-      explain: {
-        ...changing,
-        view: explainView({ engine, workers, locks, maxActiveRuns: parts.limits.maxActiveRuns }),
-      },
-      runEvents: { ...http, store, live: liveFeed },
-      results: { ...changing, artifacts, workers: () => workers.live() },
-      pools: { store, pools: { usage: engine.poolUsage, refresh: pools.refresh } },
-      training: submitting,
-      tasks: { ...changing, algorithms, artifacts, live: liveFeed, history, taskBroker },
-      calls: {
-        ...http,
-        accounts,
-        clock: systemClock,
-        store,
-        history,
-        taskBroker,
-        isTaskBrokerRedis,
-        topology,
-        fleet: fleetView,
-      },
-      schedules: submitting,
-      datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
-      algorithms: { algorithms },
-      models: {
-        ...submitting,
-        ...coding,
-        intake,
-        maxModelBytes,
-        modelSwitch: new ModelSwitch(store, predictions.fleet),
-        predictFleet: predictions.fleet,
-        labels: predictions.labels,
-        scores: predictions.scores,
-        modelChanged: (model) => predictions.changed(model),
-      },
-      predict: predicting,
-      inference: {
-        ...predicting,
-        store,
-        version,
-        readiness: () => readiness('predictions'),
-        predictionCounts,
-        modelHealth: predictions.health,
-        modelMemory: new ModelMemory({ store, broker, topology }),
-      },
-      mlflow: {
-        ...predicting,
-        version,
-        invocationsModel: invocationsModel === null ? null : parseModelSetting(invocationsModel),
-      },
-      fleet: { ...changing, clock: systemClock, fleet: fleetView, workers: () => workers.live() },
-      attention: {
-        ...fleetView.deps,
-        fleet: fleetView,
-        recorder,
-        listSetAside: engine.listSetAsideWorkers,
-        poolUsage: engine.poolUsage,
-        listUnplaced: engine.listUnplaced,
-        ...parts,
-        history,
-        clock: systemClock,
-      },
-      retention: { retention },
-      notifications: { store, notifier },
-      accounts: { ...coding, store, version, isBehindProxy, basePath },
-      teams: { store, algorithms, topology, accounts },
-      iris: {
-        ...submitting,
-        ...predicting,
-        accounts,
-        artifacts,
-        irisTable: store,
-        isArticlesJsonDouble: parts.isArticlesJsonDouble,
-      },
-      health: { version, basePath, readiness, metrics },
-    },
-  )
+    isTaskBrokerRedis,
+    hasTeams,
+    history,
+    logger,
+  })
 
   const housekeeperLogger = logger.child({ component: 'housekeeper' })
   let server: HttpServer | null = null
