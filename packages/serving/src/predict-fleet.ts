@@ -23,6 +23,8 @@ export interface WarmProgress {
 export interface WarmOptions {
   /** Only workers that already serve a model of this name load the version. */
   readonly ifServing?: string
+  /** The longest wait. The default is a minute. */
+  readonly waitMs?: number | undefined
   /** Ends the wait. The workers go on loading. */
   readonly signal?: AbortSignal
   /** Called with each report while a worker is loading. */
@@ -52,7 +54,8 @@ export class PredictFleet {
   }
 
   /** Has the workers load a version beside those that they serve. Resolves with null when traffic can switch to it. */
-  async warm(uri: string, { ifServing, signal, onProgress }: WarmOptions = {}): Promise<WarmProblem | null> {
+  async warm(uri: string, options: WarmOptions = {}): Promise<WarmProblem | null> {
+    const { ifServing, signal, onProgress, waitMs = longestWarmMs } = options
     const workers = await this.#countWorkers(roundMs)
     if (workers === 0) return null
     if (workers === null)
@@ -69,10 +72,10 @@ export class PredictFleet {
       if (signal?.aborted === true) finish(null)
       else if (failed)
         finish({ kind: 'failed', text: `cannot be loaded on ${failed.worker}: ${failed.error}` })
-      else if (loading.length > 0 && round * roundMs >= longestWarmMs)
+      else if (loading.length > 0 && round * roundMs >= waitMs)
         finish({
           kind: 'late',
-          text: `was still loading on ${loading.slice(0, 3).join(', ')} after ${longestWarmMs / 1_000} seconds`,
+          text: `was still loading on ${loading.slice(0, 3).join(', ')} after ${waitMs / 1_000} seconds`,
         })
       else if (loading.length > 0)
         onProgress?.({ loaded: live.length - loading.length, workers: live.length })

@@ -14,7 +14,7 @@ import type { HeaderSpec } from './route.ts'
 export const revisionHeader: HeaderSpec = {
   [apiRevisionHeader]: {
     description:
-      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides. Send 4 if you know every kind of attention item on this page.',
+      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides. Send 4 if you know every kind of attention item on this page, and can wait a minute for a model to load.',
     schema: z.string(),
   },
 }
@@ -24,6 +24,10 @@ export const isCurrentClient = (headers: IncomingHttpHeaders): boolean =>
 
 /** The clients of release 0.3 check each answer against the values that they know. */
 const isRevision2 = (headers: IncomingHttpHeaders): boolean => headers[apiRevisionHeader] === '2'
+
+/** Earlier clients give up after 30 seconds, which would cancel a change that still waits for a model to load. */
+export const limitWait = (headers: IncomingHttpHeaders): number | undefined =>
+  Number(headers[apiRevisionHeader]) < 4 ? 24_000 : undefined
 
 export const scheduleFor = (headers: IncomingHttpHeaders, schedule: ScheduleView): ScheduleView =>
   schedule.catch_up === 'since_success' && isRevision2(headers) ? { ...schedule, catch_up: 'last' } : schedule

@@ -16,6 +16,7 @@ import {
 } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import { describeMismatches, modelStateView, modelView } from '@celeriac/workflows'
+import { limitWait } from '../http/api-revision.ts'
 import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findFallback, findRollbackTarget, type ModelSwitch, type SwitchRequest } from './model-switch.ts'
@@ -58,10 +59,17 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     answers,
     errors: [...switchErrors, 'CONFLICT_MODEL_ARCHIVED'],
     examples: { SetModelAliasBody: { version: 2 } },
-    handle({ params, body: { version }, query, caller, signal }, deps) {
+    handle({ params, body: { version }, query, caller, signal, headers }, deps) {
       return switchModel(
         deps,
-        { ...params, isNow: query.now, signal, favoured: version, findTargets: () => [version] },
+        {
+          ...params,
+          isNow: query.now,
+          signal,
+          waitMs: limitWait(headers),
+          favoured: version,
+          findTargets: () => [version],
+        },
         () => deps.store.setModelAlias({ ...params, version, actor: nameOf(caller), kind: 'alias_set' }),
       )
     },
@@ -77,13 +85,15 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     query: switchQuerySchema,
     answers,
     errors: switchErrors,
-    handle({ params, query, caller, signal }, deps) {
+    handle({ params, query, caller, signal, headers }, deps) {
       const findTargets = async ({ name, aliases, canary, shadow }: ModelSummary) =>
         params.alias === championAlias && championAlias in aliases
           ? [await findFallback(deps.store, name, [canary?.version, shadow?.version])]
           : []
-      return switchModel(deps, { ...params, isNow: query.now, signal, findTargets }, () =>
-        deps.store.removeModelAlias({ ...params, actor: nameOf(caller) }),
+      return switchModel(
+        deps,
+        { ...params, isNow: query.now, signal, waitMs: limitWait(headers), findTargets },
+        () => deps.store.removeModelAlias({ ...params, actor: nameOf(caller) }),
       )
     },
   }),
@@ -104,7 +114,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     answers,
     errors: [...switchErrors, 'CONFLICT_MODEL_ARCHIVED'],
     examples: { PromoteModelBody: { version: 2 } },
-    async handle({ params: { name }, body, query, caller, signal }, deps) {
+    async handle({ params: { name }, body, query, caller, signal, headers }, deps) {
       const wanted = body.version === undefined ? { alias: body.alias ?? candidateAlias } : body
       const version = await versionOf(name, wanted, deps.store)
       const change = { name, alias: championAlias, version, actor: nameOf(caller), kind: 'promoted' } as const
@@ -115,6 +125,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
           alias: championAlias,
           isNow: query.now,
           signal,
+          waitMs: limitWait(headers),
           favoured: version,
           findTargets: () => [version],
         },
@@ -137,10 +148,12 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     query: switchQuerySchema,
     answers,
     errors: [...switchErrors, 'CONFLICT_MODEL_NO_PREVIOUS'],
-    handle({ params: { name }, query, caller, signal }, deps) {
+    handle({ params: { name }, query, caller, signal, headers }, deps) {
       const findTargets = async () => [await findRollbackTarget(deps.store, name)]
-      return switchModel(deps, { name, alias: championAlias, isNow: query.now, signal, findTargets }, () =>
-        deps.store.rollbackModel({ name, actor: nameOf(caller) }),
+      return switchModel(
+        deps,
+        { name, alias: championAlias, isNow: query.now, signal, waitMs: limitWait(headers), findTargets },
+        () => deps.store.rollbackModel({ name, actor: nameOf(caller) }),
       )
     },
   }),
@@ -164,7 +177,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     examples: {
       ModelTrafficBody: { canary: { version: 2, percent: 10 }, shadow: { alias: 'candidate', percent: 100 } },
     },
-    async handle({ params: { name }, body, query, caller, signal }, deps) {
+    async handle({ params: { name }, body, query, caller, signal, headers }, deps) {
       const canary = await shareOf(name, body.canary, deps.store)
       const shadow = await shareOf(name, body.shadow, deps.store)
       const findTargets = async (before: ModelSummary) => [
@@ -176,7 +189,15 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
       ]
       return switchModel(
         deps,
-        { name, alias: null, isNow: query.now, signal, favoured: canary?.version, findTargets },
+        {
+          name,
+          alias: null,
+          isNow: query.now,
+          signal,
+          waitMs: limitWait(headers),
+          favoured: canary?.version,
+          findTargets,
+        },
         () => deps.store.setModelTraffic({ name, canary, shadow, actor: nameOf(caller) }),
       )
     },

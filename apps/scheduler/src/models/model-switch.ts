@@ -16,6 +16,7 @@ export interface SwitchRequest {
   readonly findTargets: (before: ModelSummary) => Targets | Promise<Targets>
   readonly isNow: boolean | undefined
   readonly signal: AbortSignal
+  readonly waitMs?: number | undefined
 }
 type Targets = readonly (number | undefined)[]
 type Loading = WarmProgress & { readonly version: number }
@@ -74,6 +75,7 @@ export class ModelSwitch {
     if (model === null || model.archivedAt !== null) return []
     const problem = await this.#fleet.warm(model.uri, {
       signal,
+      waitMs: request.waitMs,
       onProgress: (progress) => this.#waiting.set(request, { version, ...progress }),
     })
     if (problem === null) return []
