@@ -1,6 +1,7 @@
 import type { Store, TaskHistoryStore, TaskResultStore } from '@celeriac/core'
 import type { AttentionStore } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import { drizzle } from 'drizzle-orm/node-postgres'
 import { bindAttentionStore } from './attention-store.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 import { PgliteDatabase } from './pglite-database.ts'
@@ -19,7 +20,7 @@ export function createPgStores(options: PgStoreOptions): {
   readonly store: Store
   readonly history: TaskHistoryStore
 } {
-  const database = new PgDatabase(options)
+  const database = new PgDatabase(options, (client) => drizzle(client))
   const store = bindStore(database, { ...options, isMigratedOnStart: false })
   return { store, history: bindTaskHistoryStore(database), attentionStore: bindAttentionStore(database) }
 }

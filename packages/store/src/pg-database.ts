@@ -1,4 +1,3 @@
-import { drizzle } from 'drizzle-orm/node-postgres'
 import type pg from 'pg'
 import { DatabaseAddress } from './connection/database-address.ts'
 import { readLimits } from './connection/session.ts'
@@ -37,11 +36,14 @@ const askTimeoutMs = 1_500
 export class PgDatabase implements Database {
   readonly #options: PgDatabaseOptions
   readonly #builders = new WeakMap<pg.PoolClient, Queryable>()
+  readonly #createBuilder: ((client: pg.PoolClient) => Queryable) | undefined
   #pools: WriterPools | null = null
   #beginPooled = 'begin'
   #limitsStatements = false
 
-  constructor(options: PgDatabaseOptions) {
+  /** The stores of the task queue use plain SQL and pass no query builder, which keeps it out of bundled callers. */
+  constructor(options: PgDatabaseOptions, createBuilder?: (client: pg.PoolClient) => Queryable) {
+    this.#createBuilder = createBuilder
     this.#options = options
   }
 
@@ -139,7 +141,8 @@ export class PgDatabase implements Database {
   #builder(client: pg.PoolClient): Queryable {
     const known = this.#builders.get(client)
     if (known !== undefined) return known
-    const builder: Queryable = drizzle(client)
+    if (this.#createBuilder === undefined) throw new Error('this database was opened without a query builder')
+    const builder = this.#createBuilder(client)
     this.#builders.set(client, builder)
     return builder
   }

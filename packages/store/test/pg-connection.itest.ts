@@ -8,6 +8,7 @@ import type { Store } from '@celeriac/core'
 import type { Queryable } from '../src/database.ts'
 import { reachedLimit } from '../src/operations/open-run-limits.ts'
 import { shortTransaction } from '../src/operations/retention/short-transaction.ts'
+import { drizzle } from 'drizzle-orm/node-postgres'
 import { PgDatabase } from '../src/pg-database.ts'
 
 /** Only ends the wait for what never comes. */
@@ -49,7 +50,7 @@ test('connections that the server ends while idle are reported and replaced', as
 test('statements and transactions are read committed, whatever the default of the database', async () => {
   const name = new URL(database.url).pathname.slice(1)
   await database.sql(`alter database "${name}" set default_transaction_isolation = serializable`)
-  const pg = new PgDatabase({ url: database.url, poolSize: 1 })
+  const pg = new PgDatabase({ url: database.url, poolSize: 1 }, drizzle)
   await pg.open()
   const text = 'show transaction_isolation'
   const rows = [...(await pg.call({ name: 'level', text })), ...(await pg.script((run) => run(text)))]
@@ -58,7 +59,7 @@ test('statements and transactions are read committed, whatever the default of th
 })
 
 test('a connection that the server ends in use fails that call alone', async () => {
-  const pg = new PgDatabase({ url: database.url, poolSize: 1 })
+  const pg = new PgDatabase({ url: database.url, poolSize: 1 }, drizzle)
   await pg.open()
   const running = pg.call({ name: 'wait', text: 'select pg_sleep(60)' })
   const failed = expect(running).rejects.toMatchObject({ code: '57P01' })
@@ -96,7 +97,7 @@ test.each([
       }),
   ],
 ])('whoever is stopped after it %s holds up the others for seconds only', async (_what, hold, follow) => {
-  const [stopped, other] = [1, 2].map(() => new PgDatabase({ url: database.url, poolSize: 1 }))
+  const [stopped, other] = [1, 2].map(() => new PgDatabase({ url: database.url, poolSize: 1 }, drizzle))
   await stopped!.open()
   await other!.open()
   let wakeUp = (): void => {}
@@ -117,7 +118,7 @@ test.each([
 })
 
 test('a connection that breaks between two statements of a transaction rolls back and ends nothing else', async () => {
-  const pg = new PgDatabase({ url: database.url, poolSize: 1 })
+  const pg = new PgDatabase({ url: database.url, poolSize: 1 }, drizzle)
   await pg.open()
   const broken = pg.script(async (run) => {
     await run("insert into partitions values (1, 1, 'x', now())")
@@ -130,7 +131,7 @@ test('a connection that breaks between two statements of a transaction rolls bac
 })
 
 test('an error of the caller rolls the transaction back', async () => {
-  const pg = new PgDatabase({ url: database.url, poolSize: 1 })
+  const pg = new PgDatabase({ url: database.url, poolSize: 1 }, drizzle)
   await pg.open()
   const broken = pg.script(async (run) => {
     await run("insert into partitions values (1, 1, 'x', now())")
@@ -276,7 +277,7 @@ test('two stores on one database see the same runs and fence each other', async 
 })
 
 test('a takeover waits for a batch under way', async () => {
-  const pg = new PgDatabase({ url: database.url, poolSize: 2 })
+  const pg = new PgDatabase({ url: database.url, poolSize: 2 }, drizzle)
   await pg.open()
   const store = await aStartedStore()
   const { epoch } = await store.claimPartition({ partition: 2, owner: 'first' })
