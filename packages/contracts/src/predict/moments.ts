@@ -34,8 +34,11 @@ export function applyZone(text: string, zone: string, observed: SignatureColumn[
   const needsOffset = typeof observed?.zone === 'string'
   if (needsOffset === (offset !== '')) return text
   const written = Date.parse(`${day}T${clock}${offset || 'Z'}`)
-  if (!needsOffset)
-    return new Date(written + toMs(findOffset(zone, written))).toISOString().slice(0, 16) + seconds
+  if (!needsOffset) {
+    const local = new Date(written + toMs(findOffset(zone, written))).toISOString().slice(0, 16)
+    // Databases write "never" as the first or last moment of the calendar, and that cannot be shifted.
+    return (isMoment(local) ? local : `${day}T${clock}`) + seconds
+  }
   // A time that a clock change repeats or skips gets the offset from before the change, as in Python's zoneinfo.
   const [before, after] = [findOffset(zone, written - dayMs), findOffset(zone, written + dayMs)]
   const fits = (each: string): boolean => findOffset(zone, written - toMs(each)) === each
