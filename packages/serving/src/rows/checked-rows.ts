@@ -62,6 +62,5 @@ const readKeys = (rows: readonly GivenRow[], key: string, place: number): readon
   rows.map((row) => {
     const at = Array.isArray(row) ? place : key
     const cell = Object.hasOwn(row, at) ? (row as Readonly<Record<string, unknown>>)[at] : null
-    const isLong = typeof cell === 'bigint' || (Number.isInteger(cell) && !Number.isSafeInteger(cell))
-    return isLong ? String(BigInt(cell as number | bigint)) : cell
+    return typeof cell === 'bigint' ? String(cell) : cell
   })

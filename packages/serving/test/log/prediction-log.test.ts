@@ -12,6 +12,7 @@ import { dayMs, findExpiredLogDays, readKey } from '../../src/log/log-files.ts'
 import { LogSpace } from '../../src/log/log-space.ts'
 import { PredictionLog } from '../../src/log/prediction-log.ts'
 import { storeLabels } from '../../src/log/store-labels.ts'
+import { inspectRows } from '../../src/rows/checked-rows.ts'
 import { aModelVersion } from '../gateway/fake-predictions.ts'
 
 const model = aModelVersion({ name: 'm', version: 1, deployment: { classes: [0, 1] } })
@@ -190,6 +191,11 @@ test('keys and labels are read by their meaning', () => {
     '01',
     undefined,
   ])
+})
+
+test('a number that has lost digits is no key, because other rows would share it', () => {
+  const { keys } = inspectRows({ inputs: [] }, [{ id: 2n ** 53n + 1n }, { id: 1e21 }], null, 'id')
+  expect(keys?.map(readKey)).toEqual(['9007199254740993', null])
 })
 
 test('a day expires when all of it is too old, unless the database does not know its log', async () => {
