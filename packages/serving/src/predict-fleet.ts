@@ -40,12 +40,18 @@ const roundMs = 2_000
 /** A worker that misses this many rounds has stopped. */
 const silentRounds = 3
 const longestWarmMs = 60_000
+/** Probes time out after a second, and workers of earlier releases never report. */
+const probeWaitMs = 400
+/** A running fleet is not asked again for this long per worker, so that probes cost the same at any size. */
+const restPerWorkerMs = 20
 
 /** Asks all predict workers about a version. No method rejects, because a change must not depend on the broker. @internal */
 export class PredictFleet {
   readonly #deps: PredictFleetDeps
   readonly #listeners = new Map<string, (report: VersionReport) => void>()
   #replyQueue: Promise<string> | null = null
+  readonly #probes = new Map<string | undefined, ReturnType<PredictFleet['survey']>>()
+  #restsUntil = -Infinity
 
   constructor(deps: PredictFleetDeps) {
     this.#deps = deps
@@ -57,25 +63,26 @@ export class PredictFleet {
     if (workers === 0) return null
     if (workers === null)
       return { kind: 'unknown', text: 'was not loaded first, because the broker is unreachable' }
-    const heard = new Map<string, VersionReport & { readonly round: number }>()
+    const heard = new Set<string>()
+    /** The round in which each serving worker last reported. */
+    const live = new Map<string, number>()
+    const loading = new Map<string, string>()
     let round = 0
     let finish: (problem: WarmProblem | null) => void
     const finished = new Promise<WarmProblem | null>((resolve) => (finish = resolve))
-    const decide = (): void => {
-      const live = [...heard.values()].filter((each) => each.is_serving && round - each.round <= silentRounds)
-      const failed = live.find(({ state }) => state === 'failed')
-      const loading = live.filter(({ state }) => state === 'loading').map(({ worker }) => worker)
-      const silent = workers - (round === 0 ? live.length : heard.size)
+    const decide = (failed?: VersionReport): void => {
+      const silent = workers - heard.size
       if (signal?.aborted === true) finish(null)
       else if (failed)
         finish({ kind: 'failed', text: `cannot be loaded on ${failed.worker}: ${failed.error}` })
-      else if (loading.length > 0 && round * roundMs >= longestWarmMs)
+      else if (loading.size > 0 && round * roundMs >= longestWarmMs)
         finish({
           kind: 'late',
-          text: `was still loading on ${loading.slice(0, 3).join(', ')} after ${longestWarmMs / 1_000} seconds`,
+          text: `was still loading on ${[...loading.values()].slice(0, 3).join(', ')} after ${longestWarmMs / 1_000} seconds`,
         })
-      else if (loading.length > 0)
-        onProgress?.({ loaded: live.length - loading.length, workers: live.length })
+      else if (loading.size > 0) onProgress?.({ loaded: live.size - loading.size, workers: live.size })
+      else if (live.size === 0 && heard.size > 0)
+        finish({ kind: 'late', text: 'was still loading when the predict workers stopped answering' })
       else if (silent <= 0) finish(null)
       else if (round > 0)
         finish({
@@ -83,16 +90,25 @@ export class PredictFleet {
           text: `was not confirmed by ${silent} of ${workers} predict workers, which may run an earlier release`,
         })
     }
+    const forget = (workerId: string): void => {
+      live.delete(workerId)
+      loading.delete(workerId)
+    }
     const id = newId()
     this.#listeners.set(id, (report) => {
-      heard.set(report.id, { ...report, round })
-      decide()
+      forget(report.id)
+      if (!report.is_serving) return decide()
+      heard.add(report.id)
+      live.set(report.id, round)
+      if (report.state === 'loading') loading.set(report.id, report.worker)
+      decide(report.state === 'failed' ? report : undefined)
     })
     const query = { uri, load: true, if_serving: ifServing }
     void this.#send(id, query)
     // Repeating the query reaches workers that start meanwhile, and exposes those that have died.
     const stopRounds = every(roundMs, this.#deps.clock, () => {
       round += 1
+      for (const [workerId, last] of live) if (round - last > silentRounds) forget(workerId)
       void this.#send(id, query)
       decide()
     })
@@ -111,16 +127,34 @@ export class PredictFleet {
     const reports: VersionReport[] = []
     if (workers === 0) return { workers, reports }
     const id = newId()
+    let serving = 0
     const complete = new Promise<void>((resolve) => {
       this.#listeners.set(id, (report) => {
         reports.push(report)
-        if (reports.filter((each) => each.is_serving).length >= workers) resolve()
+        if (report.is_serving && ++serving >= workers) resolve()
       })
     })
     void this.#send(id, query)
     await within(waitMs, complete, this.#deps.clock)
     this.#listeners.delete(id)
     return { workers, reports }
+  }
+
+  /** Whether every worker that takes predictions has just started, and is still loading its models or this version. */
+  async isStarting(uri?: string): Promise<boolean> {
+    const { clock } = this.#deps
+    if (clock.now() < this.#restsUntil) return false
+    // Probes need no token, so concurrent ones share a broadcast.
+    const probe =
+      this.#probes.get(uri) ?? this.survey({ uri }, probeWaitMs).finally(() => this.#probes.delete(uri))
+    this.#probes.set(uri, probe)
+    const { workers, reports } = await probe
+    const starting = reports.filter((each) => each.is_serving && each.is_starting)
+    if (starting.length < workers) this.#restsUntil = clock.now() + workers * restPerWorkerMs
+    return (
+      workers > 0 &&
+      starting.filter(({ state }) => uri === undefined || state === 'loading').length >= workers
+    )
   }
 
   /** Returns null if the broker does not say. */

@@ -50,7 +50,7 @@ async function setup(reports: (Partial<VersionReport> | null)[]) {
       clock.advance(1_000)
     }
   }
-  return { fleet, warm }
+  return { fleet, warm, clock }
 }
 
 const loading = { state: 'loading' } as const
@@ -62,6 +62,12 @@ test.for([
   ['one fails', [loading, failed], 0, 'cannot be loaded on w1: no torch'],
   ['one fails that takes no calls', [{ ...failed, is_serving: false }, {}], 0, null],
   ['one is of an earlier release', [{}, null], 2, expect.stringContaining('not confirmed by 1 of 2')],
+  [
+    'only one that takes no calls answers',
+    [{ is_serving: false }, null],
+    2,
+    expect.stringContaining('1 of 1'),
+  ],
   ['one never finishes', [{}, loading], 60, 'was still loading on w1 after 60 seconds'],
 ] as const)('the wait for a version ends when %s', async ([, reports, seconds, problem]) => {
   expect(await (await setup([...reports])).warm()).toEqual({ seconds, problem, timers: 0 })
@@ -79,9 +85,15 @@ test.for([
   })
 })
 
+test('a load that kills every worker is no success', async () => {
+  const reports: (Partial<VersionReport> | null)[] = [loading, loading]
+  const { warm } = await setup(reports)
+  expect((await warm(() => void reports.fill(null))).problem).toContain('stopped answering')
+})
+
 test('the platform is not ready while all of its workers are loading their first models', async () => {
   const reports: Partial<VersionReport>[] = [{ is_starting: true }, { is_starting: true, ...loading }]
-  const { fleet } = await setup(reports)
+  const { fleet, clock } = await setup(reports)
   const health = new ModelHealth({
     fleet,
     workers: { isServed: () => true },
@@ -91,4 +103,9 @@ test('the platform is not ready while all of its workers are loading their first
   expect(await health.isStarting('file:///m/2')).toBe(false)
   reports[0] = {}
   expect(await health.isStarting()).toBe(false)
+  // The next probe asks no worker.
+  reports[0] = { is_starting: true }
+  expect(await health.isStarting()).toBe(false)
+  clock.advance(40)
+  expect(await health.isStarting()).toBe(true)
 })

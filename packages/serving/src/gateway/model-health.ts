@@ -31,8 +31,6 @@ interface Outages {
 }
 
 const storeWaitMs = 1_000
-/** Probes time out after a second, and workers of earlier releases never report. */
-const reportWaitMs = 400
 const checkedPerCall = 32
 const notStored = 'its files are not in the artifact store'
 
@@ -43,14 +41,13 @@ export class ModelHealth {
   readonly #outages: Outages | undefined
   #checks: ReadonlyMap<string, Check> = new Map()
   #turn = 0
-  readonly #fleet: Pick<PredictFleet, 'survey'> | undefined
-  readonly #surveys = new Map<string | undefined, ReturnType<PredictFleet['survey']>>()
+  readonly #fleet: Pick<PredictFleet, 'isStarting'> | undefined
 
   constructor(deps: {
     readonly workers: Pick<WorkerPresence, 'isServed'>
     readonly artifacts: Pick<ArtifactLayout, 'root'>
     readonly outages?: Outages
-    readonly fleet?: Pick<PredictFleet, 'survey'>
+    readonly fleet?: Pick<PredictFleet, 'isStarting'>
   }) {
     this.#workers = deps.workers
     this.#fleet = deps.fleet
@@ -63,19 +60,8 @@ export class ModelHealth {
     return this.#workers.isServed()
   }
 
-  /** Whether every worker that takes predictions has just started, and is still loading its models or this version. */
   async isStarting(uri?: string): Promise<boolean> {
-    if (this.#fleet === undefined) return false
-    // Probes need no token, so concurrent ones share a broadcast.
-    const survey =
-      this.#surveys.get(uri) ??
-      this.#fleet.survey({ uri }, reportWaitMs).finally(() => this.#surveys.delete(uri))
-    this.#surveys.set(uri, survey)
-    const { workers, reports } = await survey
-    const starting = reports.filter(
-      (each) => each.is_serving && each.is_starting && (uri === undefined || each.state === 'loading'),
-    )
-    return workers > 0 && starting.length >= workers
+    return (await this.#fleet?.isStarting(uri)) ?? false
   }
 
   /** Throws PREDICT_SHED when no worker takes predictions, TASK_ARTIFACT_NOT_FOUND when it would not find the model. */
