@@ -155,6 +155,14 @@ test.each([
   )
 })
 
+test('two teams take turns at the only GPU while a third fills the other slots', () => {
+  const usual = { pool: 'a', operators: endless, durations: [100] }
+  const rivals = ['ads', 'risk'].map((team) => ({ ...usual, team, kind: { key: 'gpu', slots: 1 } }))
+  const executions = play(4, [aPool('a')], [...rivals, { ...usual, team: 'web' }], 10_000)
+  for (const index of rivals.keys())
+    expect(timeOf(executions.filter(({ run }) => run === index))).toBeGreaterThan(4_500)
+})
+
 test('teams divide the share of their pool, and gain nothing by starting more runs', () => {
   const [x, y, z] = [
     aDemand('x', 'a', 1, { team: 'ads' }),

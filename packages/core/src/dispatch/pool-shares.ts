@@ -153,10 +153,10 @@ function cededResources(slots: number, pools: readonly PoolUsage[]): Map<Pool, n
   const ceded = new Map<Pool, number>()
   const withClass = pools.flatMap(({ demands }) => demands.filter(({ kind }) => kind !== null))
   if (withClass.length === 0) return ceded
-  const usable = new Map(pools.map(({ pool, demands }) => [pool, countUsable(demands)]))
-  for (const [, ofClass] of groupsOf(withClass, ({ kind }) => kind?.key ?? '')) {
-    const rivals = [...usable].flatMap(([pool, inAll]) => {
-      const count = countUsable(ofClass.filter((demand) => demand.pool === pool.name))
+  const usable = pools.map(({ pool, demands }) => ({ pool, demands, inAll: countUsable(demands) }))
+  for (const [key, ofClass] of groupsOf(withClass, ({ kind }) => kind?.key ?? '')) {
+    const rivals = usable.flatMap(({ pool, demands, inAll }) => {
+      const count = countUsable(demands.filter(({ kind }) => kind?.key === key))
       // A pool that can fill the slots with other work may never ask for the resources, which would then lie idle.
       if (count === 0 || inAll - count >= slots) return []
       return { pool, count, wanted: Math.min(count, pool.maxRunning ?? Infinity) }
