@@ -1,4 +1,5 @@
 import { createTestDatabase } from '@celeriac/testkit'
+import { drizzle } from 'drizzle-orm/node-postgres'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { PgDatabase } from '../../src/pg-database.ts'
 import { bindTaskHistoryStore } from '../../src/task-history-store.ts'
@@ -7,7 +8,7 @@ import { boom, record, t0 } from './call-reports.ts'
 let server, database, history
 beforeAll(async () => {
   server = await createTestDatabase()
-  database = new PgDatabase({ url: server.url })
+  database = new PgDatabase({ url: server.url }, drizzle)
   await database.open()
   history = bindTaskHistoryStore(database)
 })

@@ -1,4 +1,5 @@
 import { copyEmbeddedDatabase, createTestDatabase } from '@celeriac/testkit'
+import { drizzle } from 'drizzle-orm/node-postgres'
 import fc from 'fast-check'
 import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -13,7 +14,7 @@ import { boom, event, record, t0 } from './call-reports.ts'
 const drivers = {
   async PostgreSQL() {
     const server = await createTestDatabase()
-    return { database: new PgDatabase({ url: server.url }), remove: () => server.drop() }
+    return { database: new PgDatabase({ url: server.url }, drizzle), remove: () => server.drop() }
   },
   async PGlite() {
     const folder = await mkdtemp(join(tmpdir(), 'task-history-'))
