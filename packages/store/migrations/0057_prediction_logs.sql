@@ -1,4 +1,4 @@
--- compatible: adds a nullable column, a table, and a trigger that only results with the new field "model_days" set off.
+-- compatible: adds a nullable column, a table, and a trigger that only results with the new field "model_days" set off. Pins keep their format.
 
 ALTER TABLE "models" ADD COLUMN "prediction_log" jsonb;
 
@@ -60,3 +60,38 @@ $$;
 CREATE TRIGGER model_days_measured AFTER UPDATE OF state ON "operator_tasks" FOR EACH ROW
 	WHEN (NEW.result ? 'model_days')
 	EXECUTE FUNCTION record_model_days();
+
+-- As in 0041, except that a canary or shadow does not stand in for a missing champion.
+CREATE OR REPLACE FUNCTION pin_model(p_reference text) RETURNS jsonb
+LANGUAGE plpgsql STABLE
+AS $$
+DECLARE
+	v_parts text[] := regexp_match(p_reference, '^(.+)(?:@([^@/]+)|/([0-9]{1,9}))$');
+	v_name text := coalesce(v_parts[1], p_reference);
+	v_version int := v_parts[3]::int;
+	v_found model_versions;
+BEGIN
+	IF v_version IS NULL THEN
+		SELECT a.version INTO v_version FROM model_aliases a WHERE a.name = v_name AND a.alias = coalesce(v_parts[2], 'champion');
+	END IF;
+	IF v_version IS NULL AND v_parts IS NULL THEN
+		SELECT v.version INTO v_version FROM model_versions v WHERE v.name = v_name AND v.archived_at IS NULL
+			AND (v.deployment -> 'held' IS NULL OR v.deployment -> 'held' -> 'serves' IS NOT NULL)
+		ORDER BY v.deployment -> 'held' IS NULL DESC,
+			v.deployment -> 'held' IS NULL AND v.version = ANY (ARRAY(SELECT t.version FROM model_traffic t WHERE t.name = v_name)),
+			v.version DESC
+		LIMIT 1;
+		IF NOT FOUND THEN
+			RETURN jsonb_strip_nulls(jsonb_build_object('problem', 'did not exist', 'held', (
+				SELECT max(v.version) FROM model_versions v WHERE v.name = v_name AND v.archived_at IS NULL
+			)));
+		END IF;
+	END IF;
+	SELECT * INTO v_found FROM model_versions v WHERE v.name = v_name AND v.version = v_version;
+	RETURN CASE
+		WHEN NOT FOUND THEN '{"problem": "did not exist"}'::jsonb
+		WHEN v_found.archived_at IS NOT NULL THEN '{"problem": "was archived"}'::jsonb
+		ELSE jsonb_build_object('name', v_found.name, 'version', v_found.version, 'uri', v_found.uri)
+	END;
+END
+$$;

@@ -2,6 +2,7 @@
 
 -- What `load_model` loads for name@alias, name/version or a name. `pinModel` in packages/workflows has the same rules.
 -- A name alone never means a held version, unless an upgrade marked it with "serves" because it was already answering.
+-- It means a canary or shadow only if no other version can answer.
 CREATE FUNCTION pin_model(p_reference text) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 AS $$
@@ -17,7 +18,10 @@ BEGIN
 	IF v_version IS NULL AND v_parts IS NULL THEN
 		SELECT v.version INTO v_version FROM model_versions v WHERE v.name = v_name AND v.archived_at IS NULL
 			AND (v.deployment -> 'held' IS NULL OR v.deployment -> 'held' -> 'serves' IS NOT NULL)
-		ORDER BY v.deployment -> 'held' IS NULL DESC, v.version DESC LIMIT 1;
+		ORDER BY v.deployment -> 'held' IS NULL DESC,
+			v.deployment -> 'held' IS NULL AND v.version = ANY (ARRAY(SELECT t.version FROM model_traffic t WHERE t.name = v_name)),
+			v.version DESC
+		LIMIT 1;
 		IF NOT FOUND THEN
 			RETURN jsonb_strip_nulls(jsonb_build_object('problem', 'did not exist', 'held', (
 				SELECT max(v.version) FROM model_versions v WHERE v.name = v_name AND v.archived_at IS NULL

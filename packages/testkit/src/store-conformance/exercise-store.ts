@@ -59,7 +59,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
     describe('versions of older runs', () => exerciseOutdatedVersions(use))
     describe('deleted model versions', () => exerciseModelDeletion(use))
     describe('drift counts and version heads', () => exerciseModelDrift(use))
-    describe('monitoring counts and version heads', () => exerciseModelMonitoring(use))
+    describe('prediction logs and daily errors', () => exerciseModelMonitoring(use))
     describe('data sets', () => exerciseDatasets(use))
     describe('pools', () => exercisePools(use))
     describe('lists', () => exerciseLists(use))

@@ -39,6 +39,15 @@ export function exerciseModelMonitoring(use: () => StoreUnderTest): void {
     await expect(store.setPredictionLog('none', log)).rejects.toMatchObject({ code: 'NOT_FOUND_MODEL' })
   })
 
+  test('without a champion, a canary does not count as the serving version', async () => {
+    const { store } = use()
+    const name = await aModel(store, 2)
+    await store.setModelTraffic({ name, canary: { version: 2, percent: 5 }, shadow: null, actor: null })
+    await measure(store, name, 1_000, [{ version: 1 }, {}])
+    const days = await store.listLatestModelDays(100)
+    expect(days.filter((day) => day.name === name && day.isServing)).toMatchObject([{ version: 1 }])
+  })
+
   test('a success stores the days of existing versions, and only a later measurement replaces them', async () => {
     const { store } = use()
     const name = await aModel(store, 2, { metrics: { accuracy: 0.75 } })
