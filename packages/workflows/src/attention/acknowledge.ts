@@ -1,8 +1,8 @@
 import type { AttentionItem } from '@celeriac/contracts'
-import { AppError, builtInPoolNames, defaultTeam, hideStoredSecrets, type OwnedKind } from '@celeriac/core'
+import { AppError, builtInPoolNames, defaultTeam, hideStoredSecrets } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import { requireOwner, type GuardDeps } from '../teams/admit-writes.ts'
-import { rewindEntry, undatedKinds, type Entry } from './occurrences.ts'
+import { rewindEntry, subjectKinds, undatedKinds, type Entry } from './occurrences.ts'
 import { dayMs, readEntries, type AttentionDeps } from './read-attention.ts'
 import { requireStore } from './sources.ts'
 
@@ -20,21 +20,6 @@ interface AcknowledgeRequest {
 
 /** No list looks further back. */
 const maxDays = 90
-
-/** An item belongs to the team of its subject. */
-export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
-  failed_runs: 'dag',
-  failed_items: 'dag',
-  pending_approvals: 'dag',
-  failed_firings: 'schedule',
-  skipped_events: 'schedule',
-  no_fitting_worker: 'dag',
-  held_schedule: 'schedule',
-  missing_intervals: 'schedule',
-  paused_pool: 'pool',
-  worse_model: 'model',
-  drifted_model: 'model',
-}
 
 /** Takes an item off the list, or replaces its note. Throws NOT_FOUND_ATTENTION_ITEM and AUTH_FORBIDDEN. */
 export async function acknowledgeItem(

@@ -1,6 +1,6 @@
 /** An acknowledgement covers single failures, so one cause may have an open item and several acknowledged ones. */
 import type { AttentionItem, AttentionSource } from '@celeriac/contracts'
-import type { Acknowledgement, Occurrence } from '@celeriac/core'
+import type { Acknowledgement, Occurrence, OwnedKind } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { createHash } from 'node:crypto'
 import type { FoundItem } from './sources.ts'
@@ -14,6 +14,22 @@ export interface Entry {
 export const undatedKinds: Partial<Record<AttentionSource, readonly AttentionItem['kind'][]>> = {
   workers: ['no_worker', 'worker_paused'],
   queues: ['queue_without_consumer', 'parked_messages'],
+  models: ['worse_model'],
+}
+
+/** An item belongs to the team of its subject. */
+export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
+  failed_runs: 'dag',
+  failed_items: 'dag',
+  pending_approvals: 'dag',
+  failed_firings: 'schedule',
+  skipped_events: 'schedule',
+  no_fitting_worker: 'dag',
+  held_schedule: 'schedule',
+  missing_intervals: 'schedule',
+  paused_pool: 'pool',
+  worse_model: 'model',
+  drifted_model: 'model',
 }
 
 const idLength = 12

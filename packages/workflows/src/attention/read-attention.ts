@@ -4,13 +4,14 @@ import {
   type Acknowledgement,
   type Clock,
   type FailureWindow,
+  type HiddenTeams,
   type Instant,
 } from '@celeriac/core'
 import { isoOf, within, type Logger } from '@celeriac/runtime'
-import { splitEntry, toEntry, undatedKinds, type Entry } from './occurrences.ts'
+import { splitEntry, subjectKinds, toEntry, undatedKinds, type Entry } from './occurrences.ts'
 import { maxItemsPerSource, sources, type Finding, type SourceDeps } from './sources.ts'
 
-export interface AttentionDeps extends SourceDeps {
+export interface AttentionDeps extends SourceDeps, HiddenTeams {
   readonly clock: Clock
   readonly logger: Pick<Logger, 'error'>
 }
@@ -32,7 +33,7 @@ export async function readAttention(
   withAcknowledged = false,
 ): Promise<AttentionView> {
   const at = isoOf(deps.clock.now())
-  const findings = await readEntries(days, deps)
+  const findings = await hidePrivate(await readEntries(days, deps), deps)
   const list = (isAcknowledged: boolean): AttentionItem[] =>
     findings.flatMap((finding) => selectItems(finding, isAcknowledged).slice(0, maxItemsPerSource))
   return {
@@ -43,6 +44,24 @@ export async function readAttention(
       .map(({ source }) => source),
     at,
   }
+}
+
+/** The items must go before the list is cut, and before their names are put into a message for older clients. */
+async function hidePrivate(
+  findings: SourceEntries[],
+  { store, hiddenTeams }: AttentionDeps,
+): Promise<SourceEntries[]> {
+  if (hiddenTeams === undefined) return findings
+  const subjects = findings
+    .flatMap(({ entries }) => entries)
+    .flatMap(({ item }) => {
+      const kind = subjectKinds[item.kind]
+      return kind === undefined ? [] : { kind, name: item.subject ?? '' }
+    })
+  const owners = (await store.findOwners(subjects)).filter(({ team }) => hiddenTeams.includes(team))
+  const hidden = new Set(owners.map(({ kind, name }) => `${kind} ${name}`))
+  const isShown = ({ item }: Entry): boolean => !hidden.has(`${subjectKinds[item.kind]} ${item.subject}`)
+  return findings.map((finding) => ({ ...finding, entries: finding.entries.filter(isShown) }))
 }
 
 const selectItems = ({ entries }: SourceEntries, isAcknowledged: boolean): AttentionItem[] =>
