@@ -64,5 +64,9 @@ export async function leaveCatalog(old: ApiClient): Promise<(now: ApiClient) => 
     // The former name still finds the DAG.
     const { id } = await owner.json('POST', '/api/v1/dags/orders/runs', '{}')
     expect(await now.waitFor(id, ['succeeded'])).toMatchObject({ team: 'risk' })
+    await now.json('PUT', '/api/v1/teams/risk', '{"private":true}')
+    await rejects(other.json('GET', '/api/v1/dags/orders'), /private/)
+    await owner.json('GET', '/api/v1/dags/orders')
+    await now.json('PUT', '/api/v1/teams/risk', '{"private":false}')
   }
 }

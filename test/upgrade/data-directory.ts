@@ -6,7 +6,7 @@ import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
 import { leaveCatalog } from './catalog.ts'
 import { leaveOwnTraining } from './own-training.ts'
-import { recordPredictions, replayPredictions } from './predictions.ts'
+import { logOldModel, recordPredictions, replayPredictions } from './predictions.ts'
 import { cacheOldData } from './scheduling.ts'
 import { hasTeams, hasWorkflows, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews } from './views.ts'
@@ -96,6 +96,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     await (checkCatalog ? checkCatalog(api) : checkDefaultTeam(api, name))
     await finishTraining?.(api)
     await replayPredictions(api, recorded)
+    if (hasTeams(old)) await logOldModel(api)
     await finishWaitingRun?.(api)
     // The old model, which is a pickle alone, and its table are the inputs of this version's operator.
     await api.json('POST', `/api/v1/runs/${id}/rerun`, '{"from":"deploy"}')

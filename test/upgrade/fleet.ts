@@ -3,7 +3,7 @@ import { expect } from 'vitest'
 import type { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
 
-/** A new scheduler lists the workers of both versions, and reaches each through its own queue. */
+/** A new scheduler lists the workers of both versions, and reaches each through its own queue. Only the new one obeys a pause. */
 export async function checkMixedFleet(api: ApiClient): Promise<void> {
   const workers = await until(async () => {
     const { items, summary } = await api.json('GET', '/api/v1/workers?search=celeriac.local')
@@ -14,6 +14,12 @@ export async function checkMixedFleet(api: ApiClient): Promise<void> {
     expect(await api.json('GET', `/api/v1/workers/${encodeURIComponent(name)}`)).toMatchObject({
       state: 'online',
     })
+  const host = JSON.stringify({ kind: 'host', name: workers[0].name.split('@')[1] })
+  expect(await api.json('POST', '/api/v1/worker-pauses', host)).toMatchObject({
+    paused: 1,
+    unanswered: [expect.any(String)],
+  })
+  expect(await api.json('POST', '/api/v1/worker-pauses/resume', host)).toMatchObject({ resumed: 1 })
 }
 
 /** Stores a revocation that nobody broadcasts. The returned function waits until the workers of both versions know it. */

@@ -232,6 +232,9 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
     await mixTaskWorkers(old, databaseUrl.href, start)
     log('callers and task workers of both versions have worked together, on both brokers')
   }
+  await apiOf(secondScheduler).json('PUT', '/api/v1/teams/vault', '{"private":true}')
+  await requireRefusal(old, env, 'while a team is private')
+  await apiOf(secondScheduler).json('DELETE', '/api/v1/teams/vault')
   await restartOld(old, env, start)
   await secondWorker.stop()
   await secondScheduler.stop()
@@ -252,9 +255,17 @@ async function restartOld(
     await (await start(old, ['scheduler'])).stop()
     return
   }
+  await requireRefusal(old, env, 'on the new database')
+}
+
+async function requireRefusal(
+  old: Version,
+  env: Readonly<Record<string, string>>,
+  when: string,
+): Promise<void> {
   const { code } = await command(old, ['scheduler'], { ...env, CELERIAC_HTTP_PORT: '0' })
-  if (code !== 78) throw new Error(`the old version ends with exit code ${code} on the new database, not 78`)
-  log('the old version refuses to start on the new database (exit code 78)')
+  if (code !== 78) throw new Error(`the old version ends with exit code ${code} ${when}, not 78`)
+  log(`the old version refuses to start ${when} (exit code 78)`)
 }
 
 /** Throws unless everything went as if there had been one version only. */

@@ -1,3 +1,4 @@
+import { rejects } from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect } from 'vitest'
@@ -78,4 +79,26 @@ export async function replayPredictions(
   exchanges: readonly Exchange[],
 ): Promise<void> {
   for (const exchange of exchanges) expect(await send(now, exchange)).toEqual(exchange)
+}
+
+/** The old release's model gets a log and a live error. Once a private team owns it, no other team's run reads the log. */
+export async function logOldModel(now: ApiClient): Promise<void> {
+  const path = `/api/v1/models/${name}`
+  const submit = (algorithm: string) =>
+    now.submit(`
+name: upgrade-log
+dag:
+  operator_details:
+    log: { algo_name: ${algorithm}, params: { model: ${name} } }
+`)
+  await now.json('PUT', `${path}/log`, '{"key":"order"}')
+  await now.json('POST', `${path}/predict`, '{"rows":[{"order":7,"city":"Oslo","size":1}]}')
+  await now.json('POST', `${path}/labels`, '{"labels":[{"key":7,"label":1}]}')
+  await now.waitFor((await submit('monitor_model')).id, ['succeeded'])
+  expect(await now.json('GET', `${path}/days`)).toMatchObject({ days: [{ predictions: 1, labels: 1 }] })
+
+  await now.json('PUT', '/api/v1/teams/vault', '{"private":true}')
+  await now.json('POST', '/api/v1/teams/vault/moves', JSON.stringify({ objects: [{ kind: 'model', name }] }))
+  for (const algorithm of ['read_predictions', 'monitor_model']) await rejects(submit(algorithm), /private/)
+  await now.json('PUT', '/api/v1/teams/vault', '{"private":false}')
 }
