@@ -43,6 +43,8 @@ const replaced = 10
 const cleanUps: (() => unknown)[] = []
 const defer = (cleanUp: () => unknown): void => void cleanUps.unshift(cleanUp)
 
+const log = (line: string): void => console.error(`${process.uptime().toFixed(0)} s: ${line}`)
+
 type Figures = Readonly<Record<string, number>>
 
 function print(line: object): void {
@@ -80,10 +82,12 @@ async function* measureSizes(): AsyncIterable<Figures> {
     const real = Math.min(size, readCount(values.real))
     const countBytes = async (): Promise<number> =>
       workers.bytes.received + (await askChild<number>(standIns, { count: size - real, size }))
+    log(`starting ${size} workers`)
     await workers.growTo(real)
     await countBytes()
     await steady.untilKnown(size)
 
+    log('restarting a scheduler')
     await restarted.stop()
     const beforeRestart = await countBytes()
     restarted = await start()
@@ -91,11 +95,13 @@ async function* measureSizes(): AsyncIterable<Figures> {
     await sleep(3_000)
     const restartBytes = (await countBytes()) - beforeRestart
 
+    log('idle')
     const before = { ...workers.bytes }
     const pids = { workers: process.pid, broker: rabbit.pid, scheduler: steady.pid }
     const { cpuUs } = await withCpuTime(pids, () => sleep(idleS * 1_000))
     const idleBytes = workers.bytes.received + workers.bytes.sent - before.received - before.sent
 
+    log('replacing workers')
     const beforeRollout = await countBytes()
     await workers.replace(replaced)
     await sleep(2_000)
@@ -129,7 +135,7 @@ function listMissed(first: Figures, last: Figures): string[] {
 
 /** The real workers end with this process. */
 async function exit(code: number): Promise<never> {
-  for (const cleanUp of cleanUps.splice(0)) await cleanUp()
+  for (const cleanUp of cleanUps.splice(0)) await Promise.resolve(cleanUp()).catch(console.error)
   process.exit(code)
 }
 
