@@ -30,9 +30,13 @@ export async function leaveUnsentRevocation(
       prefix: env['CELERIAC_QUEUE_PREFIX'],
       backend: 'disabled://',
     })
-    await until(async () => {
-      const lists = [...(await app.control.request('revoked')).values()]
-      expect(lists.map((ids) => ids.includes('unsent'))).toEqual([true, true])
-    }).finally(() => app.stop())
+    try {
+      await until(async () => {
+        const lists = [...(await app.control.request('revoked')).values()]
+        expect(lists.map((ids) => ids.includes('unsent'))).toEqual([true, true])
+      })
+    } finally {
+      await app.stop()
+    }
   }
 }

@@ -79,7 +79,7 @@ async function anInstallation(brokerTraits = {}) {
       const command = decodeControlMessage(delivery)
       const { method, replyTo, ticket } = command
       seen.commands.push(command)
-      if (method === 'hello') seen.revoked.push(...command.arguments.revoked)
+      if (method === 'hello') seen.revoked.push(...(command.arguments.revoked as string[]))
       const answers = {
         stats: { uptime: (clock.now() - seen.startedAt) / 1_000 },
         active_queues: [{ name: 'mail' }],
