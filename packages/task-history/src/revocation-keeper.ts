@@ -6,7 +6,7 @@ import {
   schedulerHelloKey,
   type ControlMessage,
 } from '@celeriac/celery'
-import { isAppError, type Delivery } from '@celeriac/core'
+import { isAppError, type Delivery, type Instant } from '@celeriac/core'
 import { decodeControlReply, encodeControlRequest } from '@celeriac/queue'
 import { every, newId, RecentMap, type Service } from '@celeriac/runtime'
 import { RevocationSender, type RevocationSenderDeps } from './revocation-sender.ts'
@@ -40,8 +40,8 @@ export class RevocationKeeper implements Service {
   readonly #replyKey = newId()
   /** The workers that have asked and are not online yet, and whether they listen to broadcasts meanwhile, as ours do. */
   readonly #askers = new RecentMap<string, boolean>(mostStartingWorkers)
-  /** Celery announces a worker just before it declares the control queue, so these are written to once more. */
-  readonly #newcomers = new Set<string>()
+  /** Celery announces a worker just before it listens to remote control, so these are written to once more. */
+  readonly #newcomers = new Map<string, Instant>()
   /** The reply addresses that an answer is being prepared for. */
   readonly #unanswered = new Set<string>()
   #answering: Promise<unknown> = Promise.resolve()
@@ -96,8 +96,11 @@ export class RevocationKeeper implements Service {
   #tick(): void {
     void this.#subscribe()
     this.#run(this.#sender.flush())
-    for (const worker of this.#newcomers) this.#run(this.#sender.send(worker, null))
-    this.#newcomers.clear()
+    for (const [worker, since] of this.#newcomers) {
+      if (this.#deps.clock.now() - since < tickMs) continue
+      this.#newcomers.delete(worker)
+      this.#run(this.#sender.send(worker, null))
+    }
   }
 
   async #subscribe(): Promise<void> {
@@ -170,7 +173,7 @@ export class RevocationKeeper implements Service {
     if (hasListened === true) return
     await this.#stored.refreshFully()
     if (this.#isStopped) return
-    this.#newcomers.add(worker)
+    this.#newcomers.set(worker, this.#deps.clock.now())
     await this.#sender.send(worker, null)
   }
 

@@ -106,10 +106,12 @@ export class RevocationSender {
   #broadcast(): Promise<void> {
     const workers = [...this.#queueless.keys()]
     const [check = null] = this.#queueless.values()
+    // A worker that has not answered a check may not be subscribed yet, so it does not count as told.
+    const areListening = ![...this.#queueless.values()].includes(null)
     this.#queueless.clear()
     return this.#sendMissing(workers, check, async (hello) => {
       this.#mayBroadcast = false
-      return (await this.#deps.taskBroker.publish([hello]))[0] === 'confirmed'
+      return (await this.#deps.taskBroker.publish([hello]))[0] === 'confirmed' && areListening
     })
   }
 

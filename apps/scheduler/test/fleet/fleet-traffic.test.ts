@@ -158,7 +158,7 @@ test('a revocation that was stored but never broadcast reaches the workers', asy
 test.each([
   ['with heartbeats', {}, {}, undefined],
   ['without heartbeats', {}, null, undefined],
-  ['on Redis', { canDelay: true }, {}, 'channel'],
+  ['on Redis', { canDelay: true }, null, 'channel'],
   ['whose queue was renamed', {}, {}, 'renamed'],
 ])(
   'a Python worker %s gets each revocation once, and all again after a restart or an hour',
@@ -178,6 +178,21 @@ test.each([
     expect(await collect()).toEqual(stored)
     await pass(3_600, 300)
     expect(await collect()).toEqual(stored)
+  },
+)
+
+test.each([false, true])(
+  'a Python worker that listens late is greeted again (Redis: %s)',
+  async (isRedis) => {
+    const { startScheduler, startForeigner, stored, pass } = await anInstallation({ canDelay: isRedis })
+    const { broker, topology } = (await startScheduler('only')).deps
+    await pass(1)
+    const online = { type: 'worker-online', hostname: 'py' }
+    await broker.publish([encodeWorkerEvent(topology.eventExchange, online, 0)])
+    await pass(2)
+    const worker = await startForeigner('py', null)
+    await pass(4)
+    expect(worker.revoked).toEqual(stored)
   },
 )
 
