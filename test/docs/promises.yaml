@@ -292,9 +292,9 @@ pages:
       - says: [Only members and admins read a private team's data]
         tests:
           - test/e2e/secrets.journey.ts > no route shows a private team's data to another team
-          - apps/scheduler/test/starts/teams.itest.ts > is closed to requests that read without a GET
-          - apps/scheduler/test/starts/teams.itest.ts > gives nothing to another team's work, even if a member starts it
-          - apps/scheduler/test/starts/teams.itest.ts > gives nothing to the schedules, events and child runs that others had before
+          - apps/scheduler/test/starts/private-teams.itest.ts > a private team is closed to requests that read without a GET
+          - apps/scheduler/test/starts/private-teams.itest.ts > a private team gives nothing to another team's work, even if a member starts it
+          - apps/scheduler/test/starts/private-teams.itest.ts > a private team gives nothing to the schedules, events and child runs that others had before
           - packages/operators/tests/test_cache.py > test_isolated_teams_neither_take_nor_quote_the_entries_of_others
       - says: [Only the owning team writes]
         tests:
