@@ -32,11 +32,11 @@ test.each([
   [{}, {}, undefined],
 ])('with %j and %j, deploy gets require_inputs: %s', (top, params, expected) => {
   const train = python({ outputs: [{ name: 'model', type: 'Model' }] })
-  const { deploy } = compile(
-    { train, deploy: { algo_name: 'deploy', inputs: { model: 'train' }, params } },
-    top,
-  )
-  expect(deploy.params.require_inputs).toBe(expected)
+  const dag = {
+    operator_details: { train, deploy: { algo_name: 'deploy', params } },
+    operator_rels: { train: [{ target: 'deploy' }] },
+  }
+  expect(planOf({ ...top, dag }).operators.at(-1)?.params['require_inputs']).toBe(expected)
 })
 
 test('the edition can stand under dag', () => {
