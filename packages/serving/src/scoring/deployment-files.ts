@@ -53,6 +53,7 @@ export interface SampleRow {
 const isFlat = (value: unknown): value is Readonly<Record<string, Cell>> =>
   isMapping(value) && Object.values(value).every(isCell)
 const isCell = (value: unknown): boolean => value === null || typeof value !== 'object'
+const isInput = (value: unknown): boolean => isCell(value) || (Array.isArray(value) && value.every(isCell))
 
 /** By hand: a wide table has a hundred thousand cells, and `z.json` takes microseconds for each. */
 function isSampleRow(value: unknown): value is SampleRow {
@@ -61,7 +62,12 @@ function isSampleRow(value: unknown): value is SampleRow {
   // A `python_function` model may answer any JSON value.
   const isPart = ([name, part]: [string, unknown]): boolean =>
     name === 'predict_result' || isCell(part) || isFlat(part)
-  return isFlat(input) && isMapping(output) && Object.entries(output).every(isPart)
+  return (
+    isMapping(input) &&
+    Object.values(input).every(isInput) &&
+    isMapping(output) &&
+    Object.entries(output).every(isPart)
+  )
 }
 
 const sampleRowsSchema = z
