@@ -47,7 +47,7 @@ def test_the_signature_is_that_of_the_raw_rows(workspace: Workspace) -> None:
     description = deploy(workspace, model, name="credit").raw["deployment"]
     assert description["signature"]["inputs"] == [
         {"name": "income", "type": "number", "nullable": True, "observed": {"missing": True}},
-        {"name": "grade", "type": "string", "nullable": True, "observed": {"missing": True}},
+        {"name": "grade", "type": "string", "nullable": True, "observed": {"missing": False}},
         {"name": "old_name", "type": "number", "nullable": False},
     ]
     assert (description["name"], description["alias"]) == ("credit", "candidate")
