@@ -84,5 +84,5 @@ test.each([
 test('a wrong column is named together with the right ones', async () => {
   expect(await sendFile('order,a,b\n1,2,3\n')).toMatch(/no column .*label[^]*--label/)
   const { stderr } = await inProcessCli(platform, 'models', 'log', 'delivery', '--input', 'miles')
-  expect(stderr).toMatch(/no input "miles"[^]*km/)
+  expect(stderr).toMatch(/choose among km[^]*no input "miles"/)
 })

@@ -126,20 +126,6 @@ test("a new name belongs to its creator's team", async () => {
   )
 })
 
-test("only the model's team records its live error, and a worse model needs attention", async () => {
-  const day = { version: 1, day: '2027-01-01', predictions: 4, labels: 2, loss: 'mae', error: 3, worse: true }
-  const measured = { name: 'churn', days: [{ ...day, metrics: {} }] }
-  const result = { outputs: {}, metrics: {}, compat: [], model_days: measured }
-  site.scripts.set('monitor', () => ({ status: 'succeeded', result }))
-  await site.waitFor((await growth('POST', 'runs', dag('forged', { monitor: step }))).id, 'failed')
-  expect((await risk('GET', 'models/churn/days')).days).toEqual([])
-  await site.waitFor((await risk('POST', 'runs', dag('watch', { monitor: step }))).id, 'succeeded')
-  expect((await risk('GET', 'attention')).items).toContainEqual(
-    expect.objectContaining({ kind: 'worse_model', subject: 'churn', team: 'risk' }),
-  )
-  await expect(risk('POST', 'models/churn/labels', { labels: [] })).rejects.toThrow('MODEL_NOT_LOGGED')
-})
-
 test("the store refuses a run's write to another team's model or data set, whatever its document says", async () => {
   const read = () =>
     Promise.all(['datasets/7', 'models/churn', 'models/churn/route'].map((path) => risk('GET', path)))
@@ -193,6 +179,20 @@ test('attention, the metrics and the audit log name the team, and a replaced dat
     },
   ])
   expect(items.find(({ target }) => target === id).team).toBe('risk')
+})
+
+test("only the model's team records its live error, and a worse model needs attention", async () => {
+  const day = { version: 1, day: '2027-01-01', predictions: 4, labels: 2, loss: 'mae', error: 3, worse: true }
+  const measured = { name: 'churn', days: [{ ...day, metrics: {} }] }
+  const result = { outputs: {}, metrics: {}, compat: [], model_days: measured }
+  site.scripts.set('monitor', () => ({ status: 'succeeded', result }))
+  await site.waitFor((await growth('POST', 'runs', dag('forged', { monitor: step }))).id, 'failed')
+  expect((await risk('GET', 'models/churn/days')).days).toEqual([])
+  await site.waitFor((await risk('POST', 'runs', dag('watch', { monitor: step }))).id, 'succeeded')
+  expect((await risk('GET', 'attention')).items).toContainEqual(
+    expect.objectContaining({ kind: 'worse_model', subject: 'churn', team: 'risk' }),
+  )
+  await expect(risk('POST', 'models/churn/labels', { labels: [] })).rejects.toThrow('MODEL_NOT_LOGGED')
 })
 
 test('each team has its own DAG for a name that Celeriac makes up', async () => {
