@@ -182,7 +182,8 @@ test('attention, the metrics and the audit log name the team, and a replaced dat
 })
 
 test("only the model's team records its live error, and a worse model needs attention", async () => {
-  const day = { version: 1, day: '2027-01-01', predictions: 4, labels: 2, loss: 'mae', error: 3, worse: true }
+  const { version } = (await risk('GET', 'models/churn/route')).primary
+  const day = { version, day: '2027-01-01', predictions: 4, labels: 2, loss: 'mae', error: 3, worse: true }
   const measured = { name: 'churn', days: [{ ...day, metrics: {} }] }
   const result = { outputs: {}, metrics: {}, compat: [], model_days: measured }
   site.scripts.set('monitor', () => ({ status: 'succeeded', result }))
