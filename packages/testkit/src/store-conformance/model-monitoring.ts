@@ -1,6 +1,7 @@
 import type { JsonObject, Store } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { aModel } from './model-fixture.ts'
+import { endRun } from './schedule-fixture.ts'
 import {
   aRun,
   pendingTask,
@@ -53,7 +54,8 @@ export function exerciseModelMonitoring(use: () => StoreUnderTest): void {
     ])
     const listLatest = async () => (await store.listLatestModelDays(100)).filter((day) => day.name === name)
     expect(await listLatest()).toMatchObject([{ error: 0.6, isServing: true }, { isServing: false }])
-    await store.archiveModelVersion({ name, version: 1, isArchived: true, actor: null })
+    const { runId } = await store.archiveModelVersion({ name, version: 1, isArchived: true, actor: null })
+    await endRun(use().sql, runId)
     expect(await listLatest()).toHaveLength(1)
     await store.deleteModelVersion({ name, version: 1, actor: null })
     expect(await store.listModelDays({ name, version: 1, limit: 9 })).toEqual([])
