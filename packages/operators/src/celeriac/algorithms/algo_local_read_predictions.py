@@ -28,7 +28,7 @@ def run(ctx: Context) -> None:
             columns[name] = expression
         wanted = "WHERE label IS NOT NULL" if ctx.params["labelled"] else ""
         query = f"SELECT {', '.join(columns.values())} FROM log {wanted} ORDER BY time, place"
-        reader = database.execute(query).to_arrow_reader(BATCH_ROWS)
+        reader = database.sql(query).to_arrow_reader(BATCH_ROWS)
         schema = reader.schema.empty_table().rename_columns(list(columns)).schema
         writer = ctx.table_writer(0, schema)
         for batch in read_batches(reader):
