@@ -17,8 +17,9 @@ from ..artifacts.transforms import parse, write_transform
 from ..errors import OperatorError
 from ..imported.archives import unpack
 from ..imported.formats import read_model
-from ..imported.objects.archive import list_missing, read_archive
+from ..imported.objects.archive import read_archive
 from ..imported.objects.host import Host
+from ..steps.libraries import list_missing
 from ..storage import commit, storage, strict_json, uris
 from .display import notify
 from .errors import CeleriacError, Json
@@ -101,7 +102,8 @@ class ModelCopy:
             return artifact.estimator
         if artifact.is_object:
             manifest, content, _ = read_archive(self._model_file)
-            if missing := list_missing(manifest["libraries"]):
+            sealed = self._sidecar["imported"].get("seal", {}).get("libraries", {})
+            if missing := list_missing(manifest["libraries"] | sealed):
                 notify(f"warning: the model may answer differently here; it was trained with {', '.join(missing)}")
             # The host owns the unpacked code. It must not keep the object alive in turn.
             self._host = Host(manifest, content)
