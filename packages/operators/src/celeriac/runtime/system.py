@@ -22,6 +22,8 @@ from typing import Any
 IS_LINUX = sys.platform == "linux"
 IS_MACOS = sys.platform == "darwin"
 CGROUP = Path("/sys/fs/cgroup")
+# Files whose paths start with these describe the host.
+SYSTEM_PATHS = ("/proc/", "/sys/", "/dev/", "/etc/ssl/", "/etc/pki/", "/etc/localtime", "/etc/os-release")
 # Without it, macOS aborts a fork that uses a system framework. It is read only when a program starts.
 FORK_VARIABLES = {"OBJC_DISABLE_INITIALIZE_FORK_SAFETY": "YES"} if IS_MACOS else {}
 

@@ -20,8 +20,9 @@ from pathlib import Path
 from types import FrameType
 from typing import IO, Any
 
+from ..runtime.system import SYSTEM_PATHS
+
 MOST_FILES = 200
-_SYSTEM = ("/proc/", "/sys/", "/dev/", "/etc/ssl/", "/etc/pki/", "/etc/localtime", "/etc/os-release")
 _PACKAGED = r"/(site-packages|dist-packages|zoneinfo|[^/]+\.(dist|egg)-info)/"
 _UNPACKED = r"/celeriac-(step|model|pyfunc)-(\d+-)?\w{8}/"
 _RUNNERS = ("celeriac.imported.", "celeriac.steps.program", "celeriac.steps.modules", "celeriac.steps.devices")
@@ -88,7 +89,7 @@ def _start(journal: str) -> None:
 @functools.cache
 def _install_hook() -> None:
     """Python cannot remove an audit hook, so there is one for all watches."""
-    own = (*_SYSTEM, f"{sysconfig.get_path('stdlib')}/", f"{Path(__file__).parents[1]}/")
+    own = (*SYSTEM_PATHS, f"{sysconfig.get_path('stdlib')}/", f"{Path(__file__).parents[1]}/")
 
     def note(event: str, arguments: tuple[Any, ...]) -> None:
         if not _journals or event not in ("open", "sqlite3.connect"):
