@@ -30,7 +30,7 @@ class Inverted(Pipeline):
 @pytest.mark.parametrize(
     ("kind", "convert", "runs"),
     [
-        (Pipeline, pd.DataFrame.copy, 1),
+        (Pipeline, pd.DataFrame.copy, 2),
         (Pipeline, np.array, 1),
         (Pipeline, csr_matrix, 1),
         (Pipeline, lambda rows: rows.to_numpy().tolist(), 2),
@@ -45,6 +45,16 @@ def test_a_plain_pipeline_transforms_once_and_gives_its_own_answers(kind, conver
     calls.clear()
     assert ask_frame(model, "frame", ROWS) == expected
     assert len(calls) == runs
+
+
+def test_predict_cannot_change_the_lists_that_predict_proba_gets():
+    class Popping(LogisticRegression):
+        def decision_function(self, rows):
+            return np.array([cell.pop() for cell in rows.a])
+
+    listed = FunctionTransformer(lambda rows: rows.assign(a=[[-value, value] for value in rows.a]))
+    model = Pipeline([("listed", listed), ("last", Popping().fit(ROWS, [0, 0, 1, 1]))])
+    assert ask_frame(model, "frame", ROWS).probabilities == model.predict_proba(ROWS).tolist()
 
 
 def test_a_few_floats_become_the_frame_that_arrow_makes():

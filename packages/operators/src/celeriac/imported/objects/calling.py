@@ -77,7 +77,7 @@ def _share_transforms(model: Any, make_input: Callable[[], Any]) -> tuple[Any, C
     if not is_plain or {"predict", "predict_proba"} & vars(model).keys():
         return model, make_input
     *transforms, last = (step for _, step in model.steps)
-    if not hasattr(last, "predict_proba"):
+    if not hasattr(last, "predict_proba") or hasattr(last, "inplace_predict"):
         return model, make_input
     shared: Any = None
 
@@ -89,8 +89,9 @@ def _share_transforms(model: Any, make_input: Callable[[], Any]) -> tuple[Any, C
         for step in transforms:
             if step is not None and not isinstance(step, str):  # A step can also be "passthrough".
                 features = step.transform(features)
-        # Other values, such as generators, may not be copyable, so they are computed again.
-        if isinstance(features, (np.ndarray, pd.DataFrame)) or type(features).__module__.startswith("scipy.sparse"):
+        # Other values are computed again. A frame's copy shares its lists, and another layout changes the rounding.
+        is_matrix = type(features) is np.ndarray and features.flags.forc and not features.dtype.hasobject
+        if is_matrix or type(features).__module__.startswith("scipy.sparse"):
             shared = copy.deepcopy(features)
         return features
 
