@@ -104,6 +104,12 @@ def test_a_declared_zone_gives_every_spelling_of_a_time_the_same_answer(workspac
         assert [score(workspace, version, f"seen\n2025-05-05T{time}\n") for score in SCORERS] == [[hour]] * 3
 
 
+def test_times_that_a_join_brings_in_are_still_known_to_be_in_utc(workspace):
+    right = read(workspace, "id,seen\n1,2025-03-01T04:00+09:00\n")
+    joined = workspace.run("algo_local_join", {"keys": ["id"]}, read(workspace, "id,n\n1,2\n"), right)
+    assert joined.sidecar()["utc_columns"] == ["seen"]
+
+
 def test_times_around_a_clock_change_are_read_as_zoneinfo_reads_them():
     times = [
         t for day in ("2025-03-30", "2025-10-26") for t in pd.date_range(day, periods=9, freq="30min").to_pydatetime()

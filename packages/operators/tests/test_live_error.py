@@ -129,6 +129,14 @@ def test_inputs_have_the_types_of_the_signature_and_never_replace_a_column(works
     assert table["gap"].type == table["label"].type == pa.float64()
 
 
+def test_a_retraining_learns_which_logged_times_are_in_utc(workspace):
+    zones = {"sent": "Europe/Berlin", "due": None}
+    inputs = [{"name": name, "type": "datetime", "observed": {"zone": zone}} for name, zone in zones.items()]
+    served = Served(workspace, inputs=inputs)
+    served.predict(START, [("k", 1)], inputs={"sent": "2026-03-01T10:00+01:00", "due": "2026-03-01T10:00"})
+    assert served.run("read_predictions").sidecar()["utc_columns"] == ["sent"]
+
+
 def test_an_empty_log_is_an_empty_table_and_not_worse(workspace):
     served = Served(workspace, ["no", "yes"], {"log_loss": 0.3})
     assert served.run("read_predictions").columns()["label"] == []

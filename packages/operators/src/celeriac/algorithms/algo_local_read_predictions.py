@@ -18,6 +18,8 @@ BATCH_ROWS = 65_536
 def run(ctx: Context) -> None:
     pin = require_pin(ctx)
     deployment = read_sidecar(pin["uri"])
+    zoned = {spec["name"] for spec in deployment["signature"]["inputs"] if spec.get("observed", {}).get("zone")}
+    converted: list[str] = []
     with open_log(ctx, pin["name"]) as database:
         columns, inputs = select_columns(database, deployment)
         taken = {name.lower() for name in columns}
@@ -26,9 +28,11 @@ def run(ctx: Context) -> None:
             while name.lower() in taken or (name != given and name in inputs):
                 name = f"input_{name}"
             columns[name] = expression
+            if given in zoned:
+                converted.append(name)
         wanted = "WHERE label IS NOT NULL" if ctx.params["labelled"] else ""
         query = f"SELECT {', '.join(columns.values())} FROM log {wanted} ORDER BY time, place"
-        reader = database.execute(query).to_arrow_reader(BATCH_ROWS)
+        reader = database.sql(query).to_arrow_reader(BATCH_ROWS)
         schema = reader.schema.empty_table().rename_columns(list(columns)).schema
         writer = ctx.table_writer(0, schema)
         for batch in read_batches(reader):
@@ -37,5 +41,5 @@ def run(ctx: Context) -> None:
     facts: dict[str, Any] = {name: deployment.get(name) for name in ("task", "classes", "positive")}
     if "predict_probability" in columns:
         facts["score_column"] = "predict_probability"
-    ctx.end_table(0, writer, facts | {"prediction_column": "predict_result"})
+    ctx.end_table(0, writer, facts | {"prediction_column": "predict_result", "utc_columns": converted})
     ctx.metric("rows", writer.rows)

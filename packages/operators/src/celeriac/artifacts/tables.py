@@ -247,8 +247,6 @@ def inherit_facts(table: TableArtifact, names: list[str]) -> dict[str, Any]:
     for key in ("positive", "threshold", "clustered_by", "noise_cluster", "task", "classes"):
         if facts and key in sidecar:
             facts[key] = sidecar[key]
-    if converted := [name for name in sidecar.get("utc_columns", []) if name in names]:
-        facts["utc_columns"] = converted  # These hold bare times, which had offsets in their file.
     if "reading" in sidecar:
         facts["reading"] = sidecar["reading"]
     return facts | {"transforms": table.transforms}

@@ -19,7 +19,15 @@ class ProvenanceContext(InputContext):
 
     def _inherit_notes(self, names: list[str]) -> dict[str, Any]:
         used = [*self._transforms, *(each for (_, kind), each in self._opened.items() if kind == "Transform")]
-        return inherit_notes(self.algo_name, self.params, self._input_sidecars("Table"), used, names)
+        sidecars = self._input_sidecars("Table")
+        notes = inherit_notes(self.algo_name, self.params, sidecars, used, names)
+        # These hold bare times, which had offsets in their file. The first input with such a name decides.
+        converted: set[str] = set()
+        for sidecar in reversed(sidecars):
+            if converted:
+                converted -= {column["name"] for column in sidecar["columns"]}
+            converted.update(name for name in sidecar.get("utc_columns", []) if name in names)
+        return {**notes, "utc_columns": sorted(converted)} if converted else notes
 
     def _input_sidecars(self, *kinds: str) -> list[dict[str, Any]]:
         sidecars = []
