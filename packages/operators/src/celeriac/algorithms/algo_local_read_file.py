@@ -199,7 +199,7 @@ def stream_parquet(
             noted |= describe_parquet(schema, rename)
             names = flat_names(ctx, schema, rename, log)
             renamed = [rename.get(name, name) for name in names]
-            flat = pa.schema([field for field in schema if field.name in names])
+            flat = pa.schema([field for field in schema if not pa.types.is_nested(field.type) or field.name in names])
             yield normalised(flat.empty_table().rename_columns(renamed))
             for part in take_rows(iterate_parquet(file, names), ctx.params["limit"]):
                 yield normalised(part.rename_columns(renamed))
@@ -212,7 +212,7 @@ def flat_names(ctx: Context, schema: pa.Schema, rename: dict[str, str], log: lis
     named = set(ctx.params["columns"] or ())
     lists = {field.name for field in schema if is_list(field.type) and rename.get(field.name, field.name) in named}
     nested = [field for field in schema if pa.types.is_nested(field.type) and field.name not in lists]
-    names = [field.name for field in schema if field not in nested]
+    names = [field.name for field in schema if not pa.types.is_nested(field.type) or field.name in lists]
     wanted = named - {rename.get(name, name) for name in names}
     for field in nested:
         if not names or rename.get(field.name, field.name) in wanted:

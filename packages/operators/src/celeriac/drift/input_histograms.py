@@ -73,6 +73,8 @@ def note_categories(
     """Writes the categories of inputs without a histogram into the signature, where warnings find them."""
     room = SIGNATURE_BYTES
     for spec in inputs:
+        if room < SIGNATURE_BYTES // 32:
+            break  # Each further input would cost a pass over the training table, and hardly fit.
         name = spec["name"]
         if name in categorical and spec["type"] != "datetime" and not spec.get("list"):
             known = list(known_values(name) or [])

@@ -17,6 +17,8 @@ from ...tabular.extremes import find_extreme_rows
 
 MOST_NULL_TRIALS = 500
 MOST_INPUTS_TRIED_ALONE = 40
+# Their estimators hold no other estimator or code, and send a null down a learnt branch.
+_TREE_MODULES = ("lightgbm.", "xgboost.", "sklearn.tree.", "sklearn.ensemble._forest", "sklearn.ensemble._hist")
 
 
 def sample_scores(model: ImportedModel, rows: pa.Table, *, is_made_up: bool) -> Scores:
@@ -42,7 +44,9 @@ def nullable_inputs(model: ImportedModel, rows: pa.Table) -> set[str]:
     if _try_rows(model, _blank(row, names)) is None:
         tried = {name for name in names[:MOST_NULL_TRIALS] if _try_rows(model, _blank(row, [name]))}
         names = [name for name in names if name in tried or rows[name].null_count]
-    return set(_keep_independent(model, rows, names))
+    predictor = model.estimator
+    is_trees = type((predictor.stored or predictor).fitted).__module__.startswith(_TREE_MODULES)
+    return set(names if is_trees else _keep_independent(model, rows, names))
 
 
 def _keep_independent(model: ImportedModel, rows: pa.Table, names: list[str]) -> list[str]:
