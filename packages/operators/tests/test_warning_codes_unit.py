@@ -24,6 +24,7 @@ RELAYS = {
     "execution/scratch.py": ["self._ctx.warn(**warning)"],
     "python_operator/model_output.py": ["code"],
     "python_operator/tracked.py": ["ctx.warn", "ctx.warn"],
+    "serving/input_warnings.py": ["code"],
     "tracking/record.py": ["code", "name"],
     "validation/trials.py": ["code"],
 }
@@ -48,6 +49,8 @@ def find_codes(file, node):
             yield args[0] if args else node
         case ast.Dict([ast.Constant("code"), ast.Constant("message")], [code, _]):
             yield code
+        case ast.Assign([ast.Name("_MESSAGES")], ast.Dict(codes)) if file.startswith("serving/"):
+            yield from codes
         case ast.Subscript(ast.Name("notices"), code, ast.Store()):
             yield code
         case ast.FunctionDef(returns=ast.Subscript(slice=ast.Name("Finding"))) if file.startswith("context/"):
@@ -99,6 +102,7 @@ def test_the_table_has_each_warning_that_is_given_once_and_no_other(scans):
             f"{folder}/src/**/*.ts"
             for folder in ("packages/core", "packages/engine", "packages/executors", "apps/worker")
         ),
+        "packages/serving/src/scoring/report-serving.ts",
         having="warnings",
     )
     typescript |= search(r"skippedInChild = '(\w+)'", "packages/core/src/plans/effects.ts")
