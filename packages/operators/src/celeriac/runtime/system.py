@@ -24,8 +24,6 @@ IS_MACOS = sys.platform == "darwin"
 # Libraries read these to learn about the host, so they are no part of a model.
 SYSTEM_PATHS = ("/proc/", "/sys/", "/dev/", "/etc/ssl/", "/etc/pki/", "/etc/localtime", "/etc/os-release")
 CGROUP = Path("/sys/fs/cgroup")
-# Files whose paths start with these describe the host.
-SYSTEM_PATHS = ("/proc/", "/sys/", "/dev/", "/etc/ssl/", "/etc/pki/", "/etc/localtime", "/etc/os-release")
 # Without it, macOS aborts a fork that uses a system framework. It is read only when a program starts.
 FORK_VARIABLES = {"OBJC_DISABLE_INITIALIZE_FORK_SAFETY": "YES"} if IS_MACOS else {}
 
