@@ -206,7 +206,10 @@ test("a private team's files are closed to the paths of others, and the console 
 
   const browser = await startBrowser()
   onTestFinished(() => browser.close())
-  const console = await Console.open(browser, { server: growth.url, token: growth.token })
+  const user = JSON.stringify({ username: 'outsider', password: 'a long dummy password' })
+  await platform.api.json('POST', '/api/v1/users', user)
+  const { token } = await platform.api.json('POST', '/api/v1/auth/login', user)
+  const console = await Console.open(browser, { server: growth.url, token })
   const page = await console.goto('/runs')
   for (const path of [`/runs/${id}`, '/dags/nightly', '/datasets/7', '/models/churn']) {
     await page.goto(growth.url + path)
