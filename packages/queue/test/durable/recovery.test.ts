@@ -41,6 +41,9 @@ it.each(cases)('goes on when its worker dies right after %s, with %j', async (fa
   })
   const result = await flow.delay()
   await pass(1_000)
+  // The first durable call loads a module, which takes real time.
+  await expect.poll(() => death !== undefined || ran.length > 0, { timeout: 60_000 }).toBe(true)
+  await pass(1_000)
   await app.emit('go', 1)
   await pass(1_000)
   await startWorker()
