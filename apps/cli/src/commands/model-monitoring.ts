@@ -58,6 +58,7 @@ export function addMonitoringCommands(models: Command, { io }: Cli): void {
 
   const labels = defineClientCommand(models, 'labels', { json: 'labelReceipt' })
     .description('send the true values of logged predictions')
+    .commonOptions('--key', '--label')
     .examples(
       'celeriac models labels churn outcomes.csv',
       'celeriac models labels churn crm.xlsx --key id --label left',
