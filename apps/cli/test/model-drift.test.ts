@@ -88,7 +88,7 @@ test('what is not known says why', async () => {
     bins: [],
   }
   const none = (await server.run('models', 'drift', 'credit', '--version', '2')).out
-  expect(none).toContain('deployed without a histogram')
+  expect(none).toContain('has no reference scores')
   expect(none).not.toContain('█')
   expect(server.asked.map(({ url }) => url)).toEqual([
     '/api/v1/models/credit/versions/2/drift',

@@ -7,7 +7,12 @@ import { decodeSchedulerBeat, encodeSchedulerBeat } from '../../src/partitions/p
 import { planOf } from '../engine-harness.ts'
 
 const needsShop = { connectionParams: ['connection'], params: { connection: 'shop' } }
-const busyWorker = { host: 'h', slots: { local: { all: 1, free: 0 } }, connections: { shop: {} } }
+const busyWorker = {
+  host: 'h',
+  attempts: [],
+  slots: { local: { all: 1, free: 0 } },
+  connections: { shop: {} },
+}
 const workerGroups = [
   {
     name: 'shop',
