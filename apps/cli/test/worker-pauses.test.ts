@@ -23,3 +23,8 @@ test.each([[[]], [['w', '--host', 'a']]])('workers pause refuses the targets %j'
     err: expect.stringContaining('exactly one'),
   })
 })
+
+test('workers resume does not call a worker resumed while its host is paused', async () => {
+  const { out } = await ask({ kind: 'worker', name: 'w@a', paused: 1 }, 'resume', 'w@a')
+  expect(out).toContain('the worker w@a is still out of service')
+})

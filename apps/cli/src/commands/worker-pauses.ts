@@ -66,11 +66,10 @@ export function addPauseCommands(workers: Command, io: Io): void {
       const target = readTarget(worker, flags, command)
       const change = await (await connect(flags)).resumeWorkers(target)
       const { kind, name, paused, resumed, unanswered } = change
-      printResult(
-        io,
-        flags,
-        change,
-        () => `resumed the ${kind} ${legible(name)}; workers resumed: ${resumed}`,
+      printResult(io, flags, change, () =>
+        resumed === 0 && paused > 0
+          ? `the ${kind} ${legible(name)} is still out of service; workers resumed: 0`
+          : `resumed the ${kind} ${legible(name)}; workers resumed: ${resumed}`,
       )
       if (paused > 0) io.err(`workers held by another pause: ${paused}; see \`celeriac workers pauses\``)
       if (unanswered.length > 0) io.err(legible(`no answer from ${unanswered.join(', ')}`))
