@@ -72,11 +72,13 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         throw usageFault('this scheduler is too old to filter or group workers; leave out these options')
       // Silent workers come last, and are listed only on request.
       const hasMore = next !== null && (state === 'silent' || list.gone.length === 0)
+      const isFiltered = [search, state, queue, host, label].some((value) => value !== undefined)
+      const emptyText = isFiltered ? 'no worker matches' : 'no workers'
       const showsGroups = summary !== undefined && (hasMore || limit === 0 || groupBy !== undefined)
       printResult(io, flags, list, () =>
         [
-          limit === 0 ? [] : workerLines(state === 'silent' ? list.gone : list.items, io),
-          showsGroups ? groupLines(summary, groupBy ?? 'queues', io) : [],
+          limit === 0 ? [] : workerLines(state === 'silent' ? list.gone : list.items, emptyText, io),
+          showsGroups ? groupLines(summary, groupBy ?? 'queues', emptyText, io) : [],
           hasMore ? [`more with --cursor ${next}`] : [],
         ]
           .flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines]))

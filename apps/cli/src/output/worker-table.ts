@@ -8,7 +8,7 @@ import { renderTable } from './table.ts'
 const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
   paused === undefined ? [] : ['', `${legible(name)} is not accepting operators:`, `  ${legible(paused)}`]
 
-export function workerLines(workers: readonly WorkerView[], io: Io): string[] {
+export function workerLines(workers: readonly WorkerView[], emptyText: string, io: Io): string[] {
   const table = renderTable<WorkerView>(
     [
       { title: 'worker', value: (worker) => worker.name, shrinksTo: 12 },
@@ -24,10 +24,10 @@ export function workerLines(workers: readonly WorkerView[], io: Io): string[] {
     workers,
     io,
   )
-  return [table || 'no workers', ...offerLines(workers, io), ...workers.flatMap(pauseNotice)]
+  return [table || emptyText, ...offerLines(workers, io), ...workers.flatMap(pauseNotice)]
 }
 
-export function groupLines(summary: WorkerSummaryView, title: string, io: Io): string[] {
+export function groupLines(summary: WorkerSummaryView, title: string, emptyText: string, io: Io): string[] {
   type Group = WorkerSummaryView['groups'][number]
   const { groups, group_count: count } = summary
   const table = renderTable<Group>(
@@ -44,7 +44,7 @@ export function groupLines(summary: WorkerSummaryView, title: string, io: Io): s
     io,
   )
   return [
-    table || 'no workers',
+    table || emptyText,
     ...(count > groups.length ? [`${groups.length} of ${count} groups are shown`] : []),
   ]
 }
