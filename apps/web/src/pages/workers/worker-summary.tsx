@@ -12,10 +12,13 @@ export function WorkerTotals({ summary }: { readonly summary: WorkerSummaryView 
   const { t } = useTranslation('fleet')
   const { number } = useFormats()
   const { workers, active, concurrency, processed, silent } = summary
+  const held = summary.paused + summary.set_aside
+  const online = workers - held
   return (
     <StatTiles
       stats={[
-        { name: t('workers.online'), value: number(workers), tone: workers === 0 ? 'bad' : undefined },
+        { name: t('workers.online'), value: number(online), tone: online === 0 ? 'bad' : undefined },
+        ...(held > 0 ? [{ name: t('workers.held'), value: number(held) }] : []),
         { name: t('column.slots'), value: `${number(active)} / ${number(concurrency)}` },
         { name: t('workers.processed'), value: number(processed) },
         { name: t('workers.silent'), value: number(silent), tone: silent > 0 ? 'bad' : undefined },
