@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import UTC
+from types import SimpleNamespace
 from zoneinfo import ZoneInfo
 
 import pandas as pd
@@ -10,9 +11,12 @@ import pyarrow as pa
 import pytest
 from sklearn.linear_model import Ridge
 
+from celeriac.algorithms import algo_dc_model_predict
+from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import InvalidInput, InvalidParams
 from celeriac.serving.deployments import Deployment
 from celeriac.serving.table_inputs import apply_zone
+from celeriac.storage import storage
 from returned_models import ROWS, STEP, deploy, list_warnings, store, train
 from uploads import CODES, X, imported
 
@@ -110,6 +114,56 @@ def test_times_that_a_join_brings_in_are_still_known_to_be_in_utc(workspace):
     assert joined.sidecar()["utc_columns"] == ["seen"]
 
 
+TOKYO = {"seen": {"zone": "Asia/Tokyo"}}
+
+
+def test_converted_times_keep_their_hour_through_a_rename_and_a_data_set(workspace):
+    version = deploy(workspace, train(workspace, HOUR, read(workspace, "seen\n2025-03-01T04:00\n")), inputs=TOKYO)
+    rows = read(workspace, "sent\n2025-03-01T10:00+09:00\n")
+    renamed = workspace.run("algo_local_select_columns", {"rename": {"sent": "seen"}}, rows).out()
+    code = "def run(inputs, params): return inputs[0].assign(n=1)"
+    widened = workspace.run(STEP, {"code": code, "row_wise": True}, renamed)
+    assert widened.sidecar()["utc_columns"] == ["seen"]
+    uri = workspace.run("algo_local_write_dataset", {"id": 7}, renamed).raw["written_dataset"]["uri"]
+    content = storage.read_bytes(uri)
+    for table in (renamed, read(workspace, content), workspace.run("algo_local_read_file", {"uri": uri}).out()):
+        scored = workspace.run("algo_local_model_predict", {}, table, load(workspace, version))
+        assert scored.columns()["predict_result"] == [10]
+    assert score_batch(workspace, version, content) == [10]
+
+
+def test_converted_times_from_a_query_are_neither_shifted_nor_warned_of(workspace):
+    def select(value):
+        rows = read(workspace, "sent\n2025-03-01T10:00+09:00\n")
+        return workspace.run("algo_local_sql", {"query": f"SELECT {value} AS seen FROM t1"}, rows).out()
+
+    aliased = select("sent")
+    trained, zoned = train(workspace, HOUR, aliased), train(workspace, HOUR, select("sent AT TIME ZONE 'UTC'"))
+    assert "zone" not in list_inputs(deploy(workspace, trained))["seen"].get("observed", {})
+    assert list_warnings(workspace.run("algo_local_model_predict", {}, aliased, zoned.out())) == []
+    with pytest.raises(InvalidInput, match="AT TIME ZONE"):
+        deploy(workspace, trained, inputs=TOKYO)
+    version = deploy(workspace, zoned, inputs=TOKYO)
+    assert score_table(workspace, version, "seen\n2025-03-01T10:00\n") == [1]
+    with pytest.raises(InvalidInput, match="AT TIME ZONE"):
+        workspace.run("algo_local_model_predict", {}, aliased, load(workspace, version))
+
+
+def test_spark_refuses_the_rules_that_it_cannot_apply(workspace):
+    inputs = {"city": {"required": True, "categories": ["Bonn"]}}
+    model = ModelArtifact(load(workspace, deploy(workspace, train(workspace, LENIENT), inputs=inputs))["uri"])
+    with pytest.raises(InvalidInput, match=r"declares inputs\.city\.categories, which"):
+        algo_dc_model_predict.run(SimpleNamespace(model=lambda _: model))
+
+
+@pytest.mark.parametrize(("option", "kind", "cell"), [(None, "json", "[1.5, 0.5]"), (True, "number", [1.5, 0.5])])
+def test_vectors_stay_json_text_unless_lists_are_asked_for(workspace, option, kind, cell):
+    model = f"Model.from_object(Own(lambda f: [[n, 0.5] for n in f.amount]), list_answers={option})"
+    version = deploy(workspace, train(workspace, model, frames="pandas"))
+    assert version.raw["deployment"]["signature"]["outputs"][0]["type"] == kind
+    assert score_table(workspace, version, "amount\n1.5\n") == [cell]
+
+
 def test_times_around_a_clock_change_are_read_as_zoneinfo_reads_them():
     times = [
         t for day in ("2025-03-30", "2025-10-26") for t in pd.date_range(day, periods=9, freq="30min").to_pydatetime()
@@ -138,7 +192,7 @@ def test_an_import_takes_the_same_rules(workspace):
 def test_lists_are_features_and_answers(workspace):
     rows = pd.DataFrame({"sizes": [[1, 2], [3], []] * 12, "tags": [["a"], [], ["a", "b"]] * 12})
     model = "Own(lambda f: [[sum(range(9)[n] for n in s) / 2, len(t) / 1] for s, t in zip(f.sizes, f.tags)])"
-    trained = train(workspace, model, store(workspace, rows))
+    trained = train(workspace, model, store(workspace, rows), list_answers=True)
     version, expected = deploy(workspace, trained), [[1.5, 1], [1.5, 0]]
     assert [(each["type"], each["list"]) for each in list_inputs(version).values()] == [("number", 1), ("string", 1)]
     assert version.raw["deployment"]["signature"]["outputs"] == [

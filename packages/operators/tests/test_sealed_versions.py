@@ -153,6 +153,16 @@ def test_rounding_of_float32_is_not_a_dependence_on_other_rows(workspace, dtype)
     assert deploy(workspace, fit_line(workspace, code, rows)).raw["deployment"]["serving_check"]["status"] == "passed"
 
 
+def test_a_dependence_on_other_rows_is_found_in_tiny_values(workspace):
+    tiny = "((f.amount - f.amount.mean()) * 1e-8).astype('float32')"
+    code = f"def run(inputs, params):\n    f = inputs[0]\n    return f.assign(tiny={tiny})"
+    done = workspace.run(STEP, {"code": code, "row_wise": True}, workspace.table({"amount": [1.0, 2.0, 7.0]}))
+    assert 'another "tiny"' in done.raw["warnings"][0]["message"]
+    for answer in (tiny, f"[dict(large=5.5, tiny=n) for n in {tiny}]"):
+        with pytest.raises(InvalidParams, match="alone or among other rows"):
+            train(workspace, f"Own(lambda f: {answer})")
+
+
 def test_a_real_dependence_on_other_rows_is_shown_with_both_values(workspace):
     code = "def run(inputs, params): return inputs[0].assign(size=len(inputs[0]) + 0.5).astype('float32')"
     done = workspace.run(STEP, {"code": code, "row_wise": True}, workspace.table({"x": [1.0, 2.0]}))

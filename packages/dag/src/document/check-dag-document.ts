@@ -22,7 +22,7 @@ import { adviseOnQuotes } from './problems/needless-quotes.ts'
 import type { Problem } from './problems/problem.ts'
 import { ProblemList } from './problems/problem-list.ts'
 import { cachedOperators } from './settings/read-cache.ts'
-import { withRequiredInputs } from './settings/editions.ts'
+import { withExactSignatures } from './settings/editions.ts'
 import { withFrames } from './settings/read-frames.ts'
 import type { DagMetadata } from './settings/read-metadata.ts'
 import { withPools } from './settings/read-pools.ts'
@@ -149,7 +149,7 @@ function checkParts(
       ...(notify && { notify }),
       ...(timeoutMs !== null && { timeoutMs }),
       operators: withGuards(
-        withFrames(withRequiredInputs(plan.operators, shape.defaults), shape.frames),
+        withFrames(withExactSignatures(plan.operators, shape.defaults), shape.frames),
         conditions,
       ),
     },

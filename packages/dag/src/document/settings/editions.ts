@@ -3,7 +3,8 @@
  * `DagShape.defaults`, and add a row to the table in docs/reference/document-format.md. If it matters to `Dag.test`, also
  * add it to `celeriac/sdk/editions.py`. Defaults are compiled into the plan, so engines and workers know no editions.
  */
-import type { PlanOperator } from '@celeriac/core'
+import { isMapping, type PlanOperator } from '@celeriac/core'
+import { pythonStepAlgorithm } from '../../steps/python-step.ts'
 import { show } from '../../values/show-value.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import type { DagSetting } from './dag-setting.ts'
@@ -13,14 +14,14 @@ export interface EditionDefaults {
   readonly frames: Frames | null
   /** Whether the document is read as one that `usesWorkflowSyntax`, whatever it holds. */
   readonly isWorkflow: boolean
-  /** Whether a deployed model requires the inputs that its training always had. */
-  readonly requiresInputs: boolean
+  /** Whether a model requires the inputs that its training always had, and answers lists instead of JSON text. */
+  readonly hasExactSignatures: boolean
 }
 
-const withoutEdition: EditionDefaults = { frames: null, isWorkflow: false, requiresInputs: false }
+const withoutEdition: EditionDefaults = { frames: null, isWorkflow: false, hasExactSignatures: false }
 
 const editions: ReadonlyMap<number, EditionDefaults> = new Map([
-  [2027, { frames: 'pandas', isWorkflow: true, requiresInputs: true }],
+  [2027, { frames: 'pandas', isWorkflow: true, hasExactSignatures: true }],
 ])
 
 /** New documents get this edition. */
@@ -32,15 +33,25 @@ export const editionDefaults = (edition: unknown): EditionDefaults =>
 
 const deployers = new Set(['algo_local_model_deploy', 'algo_dc_model_deploy'])
 
-export const withRequiredInputs = (
+/** Names the operator's parameter that `hasExactSignatures` turns on. */
+function findSignatureSwitch({ algoName, params }: PlanOperator): string | null {
+  if (deployers.has(algoName)) return 'require_inputs'
+  const outputs = algoName === pythonStepAlgorithm ? params['outputs'] : null
+  const isTrainer =
+    Array.isArray(outputs) && outputs.some((port) => isMapping(port) && port['type'] === 'Model')
+  return isTrainer ? 'list_answers' : null
+}
+
+export const withExactSignatures = (
   operators: readonly PlanOperator[],
   defaults: EditionDefaults,
 ): PlanOperator[] =>
-  operators.map((operator) =>
-    defaults.requiresInputs && deployers.has(operator.algoName) && operator.params['require_inputs'] == null
-      ? { ...operator, params: { ...operator.params, require_inputs: true } }
-      : operator,
-  )
+  operators.map((operator) => {
+    const name = defaults.hasExactSignatures ? findSignatureSwitch(operator) : null
+    return name !== null && operator.params[name] == null
+      ? { ...operator, params: { ...operator.params, [name]: true } }
+      : operator
+  })
 
 export function readEdition(setting: DagSetting | undefined, problems: ProblemList): number | null {
   if (setting?.node.value == null) return null

@@ -39,6 +39,17 @@ test.each([
   expect(planOf({ ...top, dag }).operators.at(-1)?.params['require_inputs']).toBe(expected)
 })
 
+test.each([
+  [{ edition }, {}, true],
+  [{ edition }, { list_answers: false }, false],
+  [{ frames: 'pandas' }, {}, undefined],
+])('with %j and %j, a trainer gets list_answers: %s', (top, params, expected) => {
+  const dag = {
+    operator_details: { train: python({ outputs: [{ name: 'model', type: 'Model' }], ...params }) },
+  }
+  expect(planOf({ ...top, dag }).operators[0]?.params['list_answers']).toBe(expected)
+})
+
 test('the edition can stand under dag', () => {
   expect(planOf({ dag: { edition, operator_details: operators } })).toEqual(planOf({ edition }))
 })

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..context import Context
+from ..errors import InvalidInput
 from ..learning.training import FLOAT32_MAX
 from ..runtime.compat import zip
 from ..serving.model_preparation import Plan, Preparation
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
 
 
 def run(ctx: Context) -> None:
+    refuse_declared_rules(ctx.model(1).sidecar)
     model = ctx.model(1).portable()
     require_own_version(ctx, model)
     preparation = Preparation(ctx, model, enabled=ctx.params["prepare"])
@@ -38,6 +40,25 @@ def run(ctx: Context) -> None:
     ctx.metric("rows", rows)
     if rows < ctx.table(0).rows:
         report_dropped(ctx, ctx.table(0).rows - rows)
+
+
+def refuse_declared_rules(sidecar: dict[str, Any]) -> None:
+    """A table needs every input as a column anyway, so `required` holds. Executors check no single cell."""
+    unchecked = [
+        f"inputs.{name}.{rule}"
+        for name, rules in (sidecar.get("declared_inputs") or {}).items()
+        for rule, value in rules.items()
+        if rule in ("categories", "zone")
+        or (rule, value) in (("nullable", False), ("type", "integer"))
+        or (rule == "list" and not isinstance(value, bool))
+    ]
+    if sidecar.get("signature", {}).get("strict"):
+        unchecked.append("strict")
+    if unchecked:
+        raise InvalidInput(
+            f"the model declares {', '.join(unchecked[:10])}, which spark_predict cannot apply; use predict, or a "
+            "version without these rules"
+        )
 
 
 def score_plain_rows(

@@ -25,7 +25,7 @@ from ..data.dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
 from ..serving.deployments import Deployment, warn_of_changes
 from ..serving.input_warnings import InputWarnings
-from ..serving.table_inputs import apply_zone, find_broken_rule
+from ..serving.table_inputs import apply_zone, drop_doubted_zones, find_broken_rule, restore_offsets
 from ..serving.table_scoring import CLUSTER_COLUMN, add_probabilities, no_rows
 from ..serving.unknown_categories import SHOWN, UnknownCategories
 from ..storage import references, uris
@@ -48,7 +48,8 @@ def run(ctx: Context) -> None:
     inference = TypeInference(source, kept, [spec["name"] for spec in inputs if spec["type"] == "string"])
     needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs)]))
     rows = check(ctx, source.read(needed), source, inputs, inference)
-    warnings = InputWarnings(deployment.model, deployment.model.sidecar["signature"])
+    watched = drop_doubted_zones(deployment.signature, source.marks, source.bare_times)
+    warnings = InputWarnings(deployment.model, deployment.model.sidecar["signature"] | {"inputs": watched})
     writer: TableWriter | None = None
     with_nulls: set[str] = set()
 
@@ -59,8 +60,9 @@ def run(ctx: Context) -> None:
         for part in source.read(needed):
             with_nulls.update(spec["name"] for spec in inputs if part.column(spec["name"]).null_count)
             beside = part.select(kept) if source.is_parquet else inference.apply(part)
-            cells = typed(source, deployment, part)
-            warnings.count(part, cells)
+            written = with_columns(part, restore_offsets(part, watched, source.marks))
+            cells = typed(source, deployment, written)
+            warnings.count(written, cells)
             scored = score(ctx, deployment, cells, beside, warnings.unknown, report_explained)
             writer = writer or ctx.table_writer(0, scored.schema, with_csv=ctx.params["output_format"] == "csv")
             writer.write(scored)

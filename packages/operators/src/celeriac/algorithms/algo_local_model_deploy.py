@@ -110,7 +110,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
 def declare(ctx: Context, model: ModelArtifact, accepted: dict[str, Any], raw: TableArtifact) -> None:
     """The parameters take precedence over the rules that came with the model."""
     declared, strict = merge_declared(model.sidecar.get("declared_inputs"), ctx.params["inputs"]), ctx.params["strict"]
-    observe_zones(accepted["inputs"], raw)
+    observe_zones(accepted["inputs"], raw, declared)
     if model.sidecar.get("rows") != 0:  # Otherwise its table is made up.
         observe_gaps(accepted["inputs"], raw, is_required=bool(ctx.params["require_inputs"]))
     is_strict = model.sidecar.get("signature", {}).get("strict", False) if strict is None else strict
@@ -208,7 +208,7 @@ def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, toler
     # A row costs as much as the whole sample, so fewer rows of a wide table are tried.
     for index in range(0, sample.num_rows, max(1, sample.num_rows * sample.num_columns // VERIFIED_CELLS)):
         row = apply_chain(chain[:split], sample.slice(index, 1), serving=True)
-        if split and not list_differences(row, stepped.slice(index, 1), stepped.column_names):
+        if split and not list_differences(row, stepped.slice(index, 1), stepped.column_names, stepped):
             row = stepped.slice(index, 1)
         alone = model.score(model.matrix(apply_chain(chain[split:], row, serving=True)))
         same = alone.labels[0] == together.labels[index]

@@ -90,9 +90,8 @@ def run(ctx: Context) -> None:
     facts = lineage(ctx, model, inputs, rows) | {"imported": imported} | threshold
     specs, is_strict = facts["signature"]["inputs"], ctx.params["strict"]
     if sample is not None:
-        observe_zones(
-            specs, predictor.stored.rows if predictor.stored else ctx.table(0) if ctx.has_input(0) else sample
-        )
+        seen = predictor.stored.rows if predictor.stored else ctx.table(0) if ctx.has_input(0) else sample
+        observe_zones(specs, seen, declared)
     declare_inputs(facts["signature"], declared, is_strict=own.get("strict", False) if is_strict is None else is_strict)
     model.sidecar["declared_inputs"] = declared
     tried = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))

@@ -26,6 +26,7 @@ from ..storage import storage
 from ..tabular.batches import iterate_parquet, open_parquet
 from ..tabular.columns import is_list, normalised
 from ..tabular.reading import FILE_NULL_TOKENS, NULL_TOKENS, CsvOptions, read_csv
+from ..tabular.utc_marks import decode_marks
 
 PARQUET_MAGIC = b"PAR1"
 UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or an xlsx workbook", b'{"': "JSON"}
@@ -196,7 +197,7 @@ def stream_parquet(
     try:
         with open_parquet(uri, coerce_int96_timestamp_unit="us") as file:
             schema = file.schema_arrow
-            noted |= describe_parquet(schema, rename)
+            noted |= describe_parquet(schema, rename) | decode_marks(schema, rename)
             names = flat_names(ctx, schema, rename, log)
             renamed = [rename.get(name, name) for name in names]
             flat = pa.schema([field for field in schema if not pa.types.is_nested(field.type) or field.name in names])

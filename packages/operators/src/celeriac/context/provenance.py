@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, cast
 
 from ..artifacts import lineage, tables
-from ..artifacts.inherited_notes import inherit_notes
+from ..artifacts.inherited_notes import inherit_marks, inherit_notes
 from . import leakage
 from .inputs import InputContext
 
@@ -19,15 +19,8 @@ class ProvenanceContext(InputContext):
 
     def _inherit_notes(self, names: list[str]) -> dict[str, Any]:
         used = [*self._transforms, *(each for (_, kind), each in self._opened.items() if kind == "Transform")]
-        sidecars = self._input_sidecars("Table")
-        notes = inherit_notes(self.algo_name, self.params, sidecars, used, names)
-        # These hold bare times, which had offsets in their file. The first input with such a name decides.
-        converted: set[str] = set()
-        for sidecar in reversed(sidecars):
-            if converted:
-                converted -= {column["name"] for column in sidecar["columns"]}
-            converted.update(name for name in sidecar.get("utc_columns", []) if name in names)
-        return {**notes, "utc_columns": sorted(converted)} if converted else notes
+        making = (self.algo_name, self.params, self._input_sidecars("Table"), used, names)
+        return inherit_notes(*making) | inherit_marks(*making)
 
     def _input_sidecars(self, *kinds: str) -> list[dict[str, Any]]:
         sidecars = []

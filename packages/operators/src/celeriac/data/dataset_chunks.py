@@ -32,6 +32,7 @@ from ..tabular.reading import (
     sniff_delimiter,
     without_tokens,
 )
+from ..tabular.utc_marks import decode_marks, is_bare_time
 from .dataset_reading import as_uploaded, open_csv
 
 
@@ -63,8 +64,11 @@ class DatasetChunks:
             self._options = self._options._replace(
                 null_tokens=("",) if trained["verbatim"] else tuple(trained["null_tokens"])
             )
-        given = self._parquet_names() if self.is_parquet else self._csv_names(head)
+        schema = self._read_schema() if self.is_parquet else pa.schema([])  # A CSV file has only text.
+        self.marks = decode_marks(schema, self._rename)
+        given = schema.names if self.is_parquet else self._csv_names(head)
         self.names = [self._rename.get(name, name) for name in given]
+        self.bare_times = [self._rename.get(each.name, each.name) for each in schema if is_bare_time(each.type)]
         self._given = dict(zip(self.names, given, strict=True))
         self.types = {self.names[at]: kind for at, kind in (self._options.decided or {}).items()}
 
@@ -82,9 +86,9 @@ class DatasetChunks:
         kept = self._kept_tokens.get(name, [])
         return () if self.is_parquet else tuple(token for token in self._options.null_tokens if token not in kept)
 
-    def _parquet_names(self) -> list[str]:
+    def _read_schema(self) -> pa.Schema:
         with storage.open_read(self._uri) as file:
-            return list(pq.ParquetFile(file).schema_arrow.names)
+            return pq.ParquetFile(file).schema_arrow
 
     def _parquet(self, names: list[str]) -> Iterator[pa.Table]:
         with storage.open_read(self._uri) as file:

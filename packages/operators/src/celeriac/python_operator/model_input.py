@@ -11,6 +11,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ..artifacts.inherited_notes import inherit_marks
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..context import Context
@@ -48,7 +49,10 @@ def open_predictor(ctx: Context, port: int, tables: list[int]) -> Callable[[pa.T
     def predict(table: pa.Table) -> pa.Table:
         numbers = pa.array(np.arange(table.num_rows))
         facts = {"transforms": ctx.table(tables[0]).transforms if tables else []}
-        facts["utc_columns"] = ctx.table(tables[0]).sidecar.get("utc_columns", []) if tables else []
+        # The rows may come from any of the inputs.
+        facts |= inherit_marks(
+            "algo_local_append", {}, [ctx.table(each).sidecar for each in tables], [], table.column_names
+        )
         with ctx.hold(scratch_of).briefly() as scratch:
             rows = scratch.table(normalised(table).append_column(ROW_COLUMN, numbers), facts)
             made = scratch.run(

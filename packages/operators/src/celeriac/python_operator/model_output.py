@@ -51,8 +51,10 @@ def write_model(
     offers = _draw_offers(ctx, source)
     with tempfile.TemporaryDirectory(prefix="celeriac-model-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as scratch:
         file, params = Path(scratch, "model"), ctx.params
-        is_script = bool(params.get("script"))
-        request = Request(str(file), offers, params["target"], source, params["requirements"], versions, is_script)
+        is_script, as_lists = bool(params.get("script")), bool(params.get("list_answers"))
+        request = Request(
+            str(file), offers, params["target"], source, params["requirements"], versions, is_script, as_lists
+        )
         returned: Returned = program.call("visit_model", port["name"], store_returned, request)
         for code, message in returned.warnings.items():
             ctx.warn(code, message)
@@ -83,7 +85,7 @@ def _declare(ctx: Context, model: ImportedModel, offer: Offer, given: DescribedM
     chain = table.transforms if table else []
     accepted, declared = signature(model, list(map(read_transform, chain))), merge_declared(given.inputs)
     raw = tables.TableArtifact(tables.read_sidecar(chain[0])["fitted_on"]) if chain else table
-    observe_zones(accepted["inputs"], raw or offer.rows)
+    observe_zones(accepted["inputs"], raw or offer.rows, declared)
     declare_inputs(accepted, declared, is_strict=given.strict)
     return {"signature": accepted, "declared_inputs": declared}
 

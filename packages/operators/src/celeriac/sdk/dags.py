@@ -16,7 +16,7 @@ from ..runtime.signatures import read_signature
 from . import hints
 from .display import Card, Displayed, notify
 from .documents import Document, dump_yaml, write_docstring
-from .editions import DEPLOYERS, apply_edition, check_edition
+from .editions import DEPLOYERS, apply_edition, check_edition, has_model_output
 from .errors import DagError, Json
 from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
@@ -133,6 +133,11 @@ class Dag(Displayed, Testable):
             for node in list(graph.nodes.values())[known:]:
                 if frames and node.details.get("algo_name") == "python":
                     node.details.setdefault("params", {}).setdefault("frames", frames)
+                is_trainer = node.details.get("algo_name") == "python" and has_model_output(
+                    node.details.get("params", {})
+                )
+                if settings.get("list_answers") and is_trainer:
+                    node.details["params"].setdefault("list_answers", True)
                 if settings.get("require_inputs") and node.details.get("algo_name") in DEPLOYERS:
                     node.details.setdefault("params", {}).setdefault("require_inputs", True)
                 self._pass_defaults(node)

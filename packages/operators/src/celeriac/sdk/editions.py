@@ -9,7 +9,7 @@ from .errors import DagError, Json
 from .expressions import omit_none
 
 DEPLOYERS = ("deploy", "spark_deploy", "algo_local_model_deploy", "algo_dc_model_deploy")
-_DEFAULTS: dict[int, Json] = {2027: {"frames": "pandas", "require_inputs": True}}
+_DEFAULTS: dict[int, Json] = {2027: {"frames": "pandas", "require_inputs": True, "list_answers": True}}
 
 
 def check_edition(edition: object, subject: str = "edition") -> None:
@@ -17,6 +17,10 @@ def check_edition(edition: object, subject: str = "edition") -> None:
         is_later = isinstance(edition, int) and edition > max(_DEFAULTS)
         advice = "; a later edition needs a newer Celeriac" if is_later else ""
         raise DagError(f"{subject} must be {' or '.join(map(str, _DEFAULTS))}, got {edition!r}{advice}")
+
+
+def has_model_output(params: Mapping[str, Any]) -> bool:
+    return any(isinstance(port, dict) and port.get("type") == "Model" for port in params.get("outputs") or ())
 
 
 def apply_edition(settings: Mapping[str, Any]) -> Json:

@@ -9,10 +9,11 @@ from typing import Any
 import pyarrow as pa
 
 from ..artifacts.tables import TableArtifact
-from ..errors import InvalidParams, did_you_mean
+from ..errors import InvalidInput, InvalidParams, did_you_mean
 from ..imported.input_columns import type_of
 from ..manifests import params as schemas
 from ..manifests import registry
+from ..tabular.utc_marks import was_converted
 
 # The rules of each input, by its name. The manifest of `deploy` has their schema.
 Declared = Mapping[str, Mapping[str, Any]]
@@ -30,12 +31,28 @@ def merge_declared(*layers: Declared | None) -> dict[str, dict[str, Any]]:
     return merged
 
 
-def observe_zones(inputs: list[dict[str, Any]], table: TableArtifact | pa.Table) -> None:
-    converted = table.sidecar.get("utc_columns", []) if isinstance(table, TableArtifact) else []
+def observe_zones(inputs: list[dict[str, Any]], table: TableArtifact | pa.Table, declared: Declared) -> None:
+    """Records no zone for times that are in doubt, so no caller is warned of them."""
+    marks = table.sidecar if isinstance(table, TableArtifact) else {}
     zones = {field.name: field.type.tz for field in table.schema if pa.types.is_timestamp(field.type)}
     for spec in inputs:
         if spec["type"] == "datetime" and (name := spec["name"]) in zones:
-            spec.setdefault("observed", {})["zone"] = zones[name] or ("UTC" if name in converted else None)
+            is_utc = was_converted(marks, name)
+            if zones[name] or is_utc is not None:
+                spec.setdefault("observed", {})["zone"] = zones[name] or ("UTC" if is_utc else None)
+            else:
+                refuse_local_zone(name, declared.get(name, {}))
+
+
+def refuse_local_zone(name: str, rules: Mapping[str, Any]) -> None:
+    """Call it for times that may be in UTC or local. Only the zone UTC treats both alike."""
+    if (zone := rules.get("zone", "UTC")) != "UTC":
+        raise InvalidInput(
+            f'the times in "{name}" may be in UTC or in the declared zone {zone}: a file\'s offsets were converted to '
+            "UTC, and then a query, code or other rows could have changed the column. Give it its zone there, as with "
+            "AT TIME ZONE 'UTC' in SQL or .dt.tz_localize('UTC') in pandas",
+            column=name,
+        )
 
 
 def observe_gaps(inputs: list[dict[str, Any]], raw: TableArtifact, *, is_required: bool) -> None:

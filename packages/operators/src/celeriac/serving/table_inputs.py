@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from typing import Any
 
 import pyarrow as pa
@@ -17,8 +17,9 @@ from ..artifacts.transforms import read_transform
 from ..errors import ArtifactNotFound, InvalidInput
 from ..tabular.columns import decoded, logical_type, with_columns
 from ..tabular.lists import read_lists
+from ..tabular.utc_marks import is_bare_time, was_converted
 from ..transforms.python_step import PythonStep
-from .declared_inputs import observe_zones
+from .declared_inputs import observe_zones, refuse_local_zone
 from .input_warnings import InputWarnings
 from .model_preparation import read_raw_table
 
@@ -36,15 +37,14 @@ class TableInputs:
         done = {name for each in applied for name in (each.outputs if isinstance(each, PythonStep) else each.columns)}
         self._specs = [spec for spec in accepted["inputs"] if spec["name"] in types and spec["name"] not in done]
         self._watched = [spec for spec in self._specs if types[spec["name"]] == spec_type(spec)]
-        self.warnings = InputWarnings(model, accepted | {"inputs": self._watched})
+        bare_times = [field.name for field in table.schema if is_bare_time(field.type)]
+        watched = drop_doubted_zones(self._watched, table.sidecar, bare_times)
+        self.warnings = InputWarnings(model, accepted | {"inputs": watched})
 
     def conform(self, batch: pa.Table, first_row: int) -> pa.Table:
         """Applies the declared zones. Raises InvalidInput for a cell that breaks a rule."""
-        converted = self._table.sidecar.get("utc_columns", [])
         cells = {spec["name"]: decoded(batch[spec["name"]]) for spec in self._specs}
-        for name in cells.keys() & converted:
-            if cells[name].type == pa.timestamp("us"):
-                cells[name] = cells[name].cast(pa.timestamp("us", "UTC"))
+        cells |= restore_offsets(batch, self._specs, self._table.sidecar)
         if self._watched:
             watched = pa.table({spec["name"]: cells[spec["name"]] for spec in self._watched})
             self.warnings.count(watched, watched)
@@ -68,12 +68,30 @@ class TableInputs:
             raise InvalidInput(f"{problem}; rows count from 0", column=name)
 
 
+def drop_doubted_zones(
+    specs: list[dict[str, Any]], marks: Mapping[str, Any], bare_times: Collection[str]
+) -> list[dict[str, Any]]:
+    """Times that may be in UTC or local get no warning. Raises InvalidInput if a declared zone must know which."""
+    kept = [dict(spec) for spec in specs]
+    for spec in kept:
+        if spec["name"] in bare_times and was_converted(marks, spec["name"]) is None:
+            refuse_local_zone(spec["name"], spec)
+            spec["observed"] = {key: value for key, value in spec.get("observed", {}).items() if key != "zone"}
+    return kept
+
+
+def restore_offsets(rows: pa.Table, specs: list[dict[str, Any]], marks: Mapping[str, Any]) -> dict[str, Any]:
+    """Gives the zone UTC to the inputs whose offsets were converted."""
+    names = [spec["name"] for spec in specs if spec["type"] == "datetime" and was_converted(marks, spec["name"])]
+    return {n: rows[n].cast(pa.timestamp(rows[n].type.unit, "UTC")) for n in names if is_bare_time(rows[n].type)}
+
+
 def _describe_times(model: ModelArtifact, types: dict[str, str]) -> list[dict[str, Any]]:
     """A model without rules has no signature yet, but its training table shows the zones."""
     specs = [{"name": name, "type": kind} for name, kind in types.items() if kind == "datetime"]
     with contextlib.suppress(ArtifactNotFound, KeyError):
         if specs:
-            observe_zones(specs, read_raw_table(model))
+            observe_zones(specs, read_raw_table(model), {})
     return specs
 
 

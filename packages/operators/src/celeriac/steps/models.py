@@ -32,6 +32,7 @@ class DescribedModel:
     sample: Any = None
     inputs: dict[str, dict[str, Any]] | None = None
     strict: bool = False
+    list_answers: bool | None = None
 
     def unwrap(self) -> Any:
         """Lets a plain call of one operator feed another."""
@@ -50,6 +51,7 @@ def from_object(
     sample: pd.DataFrame | None = None,
     inputs: Mapping[str, Mapping[str, Any]] | None = None,
     strict: bool = False,
+    list_answers: bool | None = None,
 ) -> Any:
     """Describes an object with `predict`, for an operator to return or for `register_model`.
 
@@ -63,6 +65,7 @@ def from_object(
         sample: Rows as it takes them, if no input of the operator has such rows.
         inputs: Rules for requests, by column: `required`, `nullable`, `categories`, `zone` and `list`.
         strict: Refuse a request instead of answering it with warnings.
+        list_answers: Keep the lists that it answers as lists in tables and tensors, instead of JSON text.
     """
     for name, value, allowed in (("form", form, get_args(Form)), ("task", task, get_args(Task))):
         if value not in (None, *allowed):
@@ -71,7 +74,8 @@ def from_object(
     if names is not None and (not names or len(set(names)) < len(names)):
         raise ValueError("features must name at least one column, and each only once")
     labels = None if classes is None else list(classes)
-    return DescribedModel(model, names, target, form, task, labels, positive, sample, _read_rules(inputs), strict)
+    rules = _read_rules(inputs)
+    return DescribedModel(model, names, target, form, task, labels, positive, sample, rules, strict, list_answers)
 
 
 def _read_rules(inputs: Mapping[str, Mapping[str, Any]] | None) -> dict[str, dict[str, Any]] | None:

@@ -18,8 +18,8 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..errors import OperatorError
-from ..runtime.compat import NotRequired
-from ..tabular.columns import FLOAT32_TOLERANCE, is_list
+from ..runtime.compat import NotRequired, zip
+from ..tabular.columns import FLOAT32_TOLERANCE, is_list, measure_scale
 from ..tabular.extremes import find_extreme_rows
 
 SAMPLE_ROWS = 32
@@ -94,7 +94,7 @@ class _Probe:
                 got = self._step(self._sample[rows])
             except OperatorError as error:
                 return f"it fails on a few of the rows ({error})"
-            if differing := list_differences(got, self._expected[rows], self._expected.column_names):
+            if differing := list_differences(got, self._expected[rows], self._expected.column_names, self._expected):
                 values = _quote_difference(got, self._expected[rows], differing[0])
                 return f'a row gets another "{differing[0]}" alone or among other rows than in the whole table{values}'
         return None
@@ -215,7 +215,7 @@ class _Probe:
             mixed = _replace(mixed, name, mixed[name].take(places))
         got = self._try(mixed)
         if got is None or not any(
-            list_differences(got.take(rows), expected.take(rows), expected.column_names)
+            list_differences(got.take(rows), expected.take(rows), expected.column_names, self._expected)
             for rows, expected in ((gaps, blanked), (others, self._expected))
         ):
             return []
@@ -242,9 +242,15 @@ def is_passed_on(name: str, table: pa.Table, output: pa.Table) -> bool:
     return _are_equal(table[name], output[name], tolerance=0)
 
 
-def list_differences(got: pa.Table, expected: pa.Table, names: list[str]) -> list[str]:
+def list_differences(got: pa.Table, expected: pa.Table, names: list[str], whole: pa.Table | None = None) -> list[str]:
+    """If `expected` has only a few rows, `whole` shows how large the values of each column are."""
+    usual = {} if whole is None else dict(zip(whole.column_names, whole.columns, strict=True))
     present = set(got.column_names) if got.num_rows == expected.num_rows else set()
-    return [name for name in names if name not in present or not _are_equal(got[name], expected[name])]
+    return [
+        name
+        for name in names
+        if name not in present or not _are_equal(got[name], expected[name], usual=usual.get(name))
+    ]
 
 
 def _quote_difference(got: pa.Table, expected: pa.Table, name: str) -> str:
@@ -263,7 +269,7 @@ def _was_float32(values: Any) -> bool:
     return bool((values.astype(np.float32) == values).all() and (values * 256 % 1).any())
 
 
-def _are_equal(ours: Any, theirs: Any, tolerance: float = TOLERANCE) -> bool:
+def _are_equal(ours: Any, theirs: Any, tolerance: float = TOLERANCE, usual: Any = None) -> bool:
     """By value, because pandas infers types from the rows at hand, and sums in an order that depends on them."""
     if ours.equals(theirs) or len(ours) == ours.null_count == theirs.null_count:
         return True
@@ -272,11 +278,13 @@ def _are_equal(ours: Any, theirs: Any, tolerance: float = TOLERANCE) -> bool:
     if any(map(pa.types.is_floating, kinds)) and all(pa.types.is_floating(k) or pa.types.is_integer(k) for k in kinds):
         a, b = (column.cast(pa.float64(), safe=False).to_numpy() for column in (ours, theirs))
         if tolerance and (pa.float32() in kinds or _was_float32(np.concatenate([a, b]))):
-            return bool(np.allclose(a, b, rtol=FLOAT32_TOLERANCE, atol=FLOAT32_TOLERANCE, equal_nan=True))
+            scale = measure_scale(usual.to_numpy() if usual is not None and pa.types.is_floating(usual.type) else b)
+            return bool(np.allclose(a, b, rtol=FLOAT32_TOLERANCE, atol=FLOAT32_TOLERANCE * scale, equal_nan=True))
         return bool(np.allclose(a, b, rtol=tolerance, atol=tolerance / 1000, equal_nan=True))
     if all(map(is_list, kinds)):
         parts = (pc.list_value_length, pc.list_flatten)
-        return all(_are_equal(part(ours), part(theirs), tolerance) for part in parts)
+        items = pc.list_flatten(usual) if usual is not None and is_list(usual.type) else None
+        return all(_are_equal(part(ours), part(theirs), tolerance, items) for part in parts)
     is_text = [pa.types.is_string(c.type) or pa.types.is_large_string(c.type) for c in (ours, theirs)]
     if pa.types.is_nested(ours.type):
         return bool(ours.to_pylist() == theirs.to_pylist())

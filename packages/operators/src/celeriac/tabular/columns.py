@@ -18,7 +18,7 @@ from ..errors import InvalidInput, did_you_mean, suggest_names
 from ..runtime.compat import zip
 
 LARGEST_INT64 = 2**63 - 1
-# Networks compute in float32, where the size of a batch changes the last digits. It is relative for values above 1.
+# Networks compute in float32, where the size of a batch changes the last digits.
 FLOAT32_TOLERANCE = 1e-4
 # A matrix is filled column by column. A stretch of rows that stays in the processor's cache halves the time of that.
 STRETCH_ROWS = 8_192
@@ -47,6 +47,11 @@ def is_numeric(kind: pa.DataType) -> bool:
         or pa.types.is_boolean(kind)
         or pa.types.is_decimal(kind)
     )
+
+
+def measure_scale(values: np.ndarray) -> float:
+    """Rounding near zero is as large as that of the column's other values, so they scale an absolute tolerance."""
+    return min(1.0, float(np.abs(values[np.isfinite(values)]).max(initial=0)))
 
 
 def is_list(kind: pa.DataType) -> bool:

@@ -16,7 +16,7 @@ class Column(NamedTuple):
     type: pa.DataType
     example: str | None = None  # The cell that made it text.
     is_code: bool = False  # Text of digits only, such as 01234.
-    is_utc: bool = False  # Its times lose their offsets.
+    is_utc: bool | None = False  # Its times lose their offsets. None if that is in doubt.
 
 
 def unify(name: str, columns: dict[str, Column], advice: str) -> pa.DataType:

@@ -17,6 +17,7 @@ from ...dataframes.frame_notes import describe_parquet
 from ...errors import InvalidInput, InvalidParams
 from ...tabular.batches import iterate_parquet
 from ...tabular.reading import ARROW_TYPES, CsvOptions, check_names, convert, marked_encoding, without_tokens
+from ...tabular.utc_marks import decode_marks, was_converted
 from ..dataset_chunks import first_misfit
 from . import file_system
 from .column_survey import ZONED_TIME, ColumnSurvey
@@ -120,7 +121,11 @@ class ParquetReader(Reader):
             check_names([self._rename(name) for name in schema.names], self.options)
             self.pandas_facts = describe_parquet(schema, self.options.rename or {})
             self._stored_names = {self._rename(name): name for name in schema.names}
-            self.columns = {self._rename(field.name): Column(field.type) for field in schema}
+            marks = decode_marks(schema, {})
+            self.columns = {
+                self._rename(field.name): Column(field.type, is_utc=was_converted(marks, field.name))
+                for field in schema
+            }
             return int(parquet.metadata.num_rows)
 
     def read(self, schema: pa.Schema, most_rows: int | None) -> Iterator[pa.Table]:

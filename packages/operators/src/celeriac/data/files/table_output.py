@@ -10,6 +10,7 @@ from ...artifacts.table_writer import TableWriter
 from ...context import Context
 from ...context.output_masking import create_output_mask
 from ...tabular.reading import CsvOptions
+from ...tabular.utc_marks import describe_marks, is_bare_time
 from ..dataset_reading import add_reading, reading_fact
 from ..stray_text import warn_of_stray_text
 from .doubts import warn_of_doubts
@@ -26,8 +27,13 @@ def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) 
     if noted and all(each == noted[0] for each in noted):
         facts |= noted[0]
     writer: TableWriter | None = None
-    if converted := {name for reader in files.readers for name, column in reader.columns.items() if column.is_utc}:
-        facts["utc_columns"] = sorted(converted)
+    marks: dict[str, bool | None] = {}
+    for reader in files.readers:
+        for name, column in reader.columns.items():
+            if is_bare_time(column.type) and marks.setdefault(name, column.is_utc) != column.is_utc:
+                marks[name] = None
+    if any(mark is not False for mark in marks.values()):
+        facts |= describe_marks(marks)
     held, size = [files.schema.empty_table()], 0
 
     def take_held() -> pa.Table:

@@ -14,6 +14,7 @@ import pyarrow.parquet as pq
 from ...context import Context
 from ...errors import InvalidInput
 from ...storage import uris
+from ...tabular.utc_marks import encode_marks
 from . import file_system
 from .partitions import SCHEMA_FILE, name_folders
 from .text_rows import format_csv, format_json_lines
@@ -61,7 +62,7 @@ def write_one_file(
     """Writes the table at input 0."""
     table, done = ctx.table(0), 0
     schema = convert(table.schema.empty_table()).schema if convert else table.schema
-    with open_table_file(uri, schema.with_metadata(metadata or {}), form) as append:
+    with open_table_file(uri, schema.with_metadata(encode_marks(table.sidecar) | (metadata or {})), form) as append:
         for part in table.batches():
             append(convert(part) if convert else part)
             done += part.num_rows

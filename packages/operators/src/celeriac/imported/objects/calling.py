@@ -14,7 +14,7 @@ import pyarrow as pa
 from ...dataframes.frame_notes import Notes
 from ...dataframes.frame_packing import build_frame
 from ...runtime.compat import zip
-from ..pyfunc.answers import TOLERANCE, are_close
+from ..pyfunc.answers import TOLERANCE, Scales, are_close
 from ..pyfunc.values import split_rows
 
 
@@ -116,7 +116,9 @@ def list_rows(answers: Answers) -> list[Any]:
     return values if probabilities is None else [list(row) for row in zip(values, probabilities, strict=True)]
 
 
-def describe_difference(expected: list[Any], found: list[Any], tolerance: float = TOLERANCE) -> str | None:
+def describe_difference(
+    expected: list[Any], found: list[Any], tolerance: float = TOLERANCE, scales: Scales | None = None
+) -> str | None:
     """Quotes the first pair of rows that differ."""
-    pairs = (pair for pair in zip(found, expected, strict=True) if not are_close(*pair, tolerance))
+    pairs = (pair for pair in zip(found, expected, strict=True) if not are_close(*pair, tolerance, scales))
     return next((f"{str(one)[:100]} instead of {str(other)[:100]}" for one, other in pairs), None)

@@ -32,6 +32,7 @@ class Request(NamedTuple):
     requirements: list[str]
     versions: dict[str, str]
     is_script: bool
+    list_answers: bool = False
 
 
 class Returned(NamedTuple):
@@ -55,6 +56,8 @@ def store_returned(value: Any, place: str, modules: UserModules, request: Reques
     given = value if isinstance(value, DescribedModel) else DescribedModel(value)
     given = replace(given, target=given.target or request.target)
     portable = replace(given, model=None, sample=None, classes=plain(given.classes), positive=plain(given.positive))
+    if given.list_answers is None:
+        given = replace(given, list_answers=request.list_answers)
     returned = Returned(place, portable, None, {})
     with returned.locating_errors():
         if isinstance(given.model, (str, os.PathLike)):

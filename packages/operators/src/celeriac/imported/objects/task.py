@@ -50,7 +50,7 @@ def find_meaning(given: DescribedModel, answers: Answers, truth: list[Any]) -> M
         positive=None,
         has_probabilities=False,
         predicts_probabilities=False,
-        answers=describe_answers(answers.values, []) | describe_items(answers.values),
+        answers=describe_answers(answers.values, []) | (describe_items(answers.values) if given.list_answers else {}),
     )
     if task == "classification":
         _add_classes(meaning, given, Answers(values, answers.probabilities), own, truth)

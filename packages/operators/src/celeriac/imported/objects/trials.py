@@ -12,7 +12,7 @@ import pyarrow as pa
 
 from ...runtime.compat import zip
 from ...steps.models import UnusableModel
-from ..pyfunc.answers import TOLERANCE, are_close
+from ..pyfunc.answers import TOLERANCE, are_close, measure_scales
 from .calling import Answers, Layout, ask, ask_frame, build_input, describe_difference, list_rows
 
 MOST_SINGLE_ROWS = 30
@@ -68,7 +68,8 @@ def require_row_wise(
     rows_alone: int = ROWS_ALONE,
 ) -> None:
     """Rows of different callers share a batch, and any worker may answer."""
-    if difference := describe_difference(expected, answer(rows), tolerance):
+    scales = measure_scales(expected) if tolerance <= TOLERANCE else None  # A wider one is the user's own choice.
+    if difference := describe_difference(expected, answer(rows), tolerance, scales):
         raise UnusableModel(
             f"the model answers {difference} when it is asked again; predict must not keep state or draw random "
             "numbers (call eval() on a PyTorch module)"
@@ -77,7 +78,7 @@ def require_row_wise(
     chosen = range(0, len(rows), max(1, len(rows) // rows_alone))
     alone = [answer(rows.slice(index, 1))[0] for index in chosen]
     wanted = [*expected, *(expected[index] for index in chosen)]
-    if difference := describe_difference(wanted, backwards + alone, tolerance):
+    if difference := describe_difference(wanted, backwards + alone, tolerance, scales):
         raise UnusableModel(
             f"the model answers {difference} when a row comes alone or among other rows; predict must answer each row "
             "by itself and in order, so learn means and categories during training"

@@ -7,14 +7,17 @@ import json
 import math
 from typing import Any
 
+import numpy as np
 import pyarrow as pa
 
 from ...errors import InvalidInput
 from ...runtime.compat import zip
-from ...tabular.columns import FLOAT32_TOLERANCE
+from ...tabular.columns import FLOAT32_TOLERANCE, measure_scale
 
 TOLERANCE = FLOAT32_TOLERANCE
 MOST_FIELDS = 200
+# The size of the numbers under each key of the answers. None stands for those outside any dict.
+Scales = dict[Any, float]
 _KINDS = {bool: "boolean", int: "integer", float: "number", str: "string"}
 _ARROW_TYPES = {"boolean": pa.bool_(), "integer": pa.int64(), "number": pa.float64()}
 
@@ -61,13 +64,29 @@ def answer_columns(name: str, answers: list[Any], described: dict[str, Any]) -> 
     return columns
 
 
-def are_close(one: Any, other: Any, tolerance: float = TOLERANCE) -> bool:
+def measure_scales(answers: list[Any]) -> Scales:
+    found: dict[Any, list[float]] = {}
+    parts: list[tuple[Any, Any]] = [(None, answers)]
+    while parts:
+        key, part = parts.pop()
+        if isinstance(part, (dict, list)):
+            parts += part.items() if isinstance(part, dict) else [(key, item) for item in part]
+        elif isinstance(part, float):
+            found.setdefault(key, []).append(part)
+    return {key: measure_scale(np.array(values)) for key, values in found.items()}
+
+
+def are_close(
+    one: Any, other: Any, tolerance: float = TOLERANCE, scales: Scales | None = None, key: Any = None
+) -> bool:
     if isinstance(one, dict) and isinstance(other, dict):
-        return one.keys() == other.keys() and all(are_close(one[key], other[key], tolerance) for key in one)
+        return one.keys() == other.keys() and all(are_close(one[k], other[k], tolerance, scales, k) for k in one)
     if isinstance(one, list) and isinstance(other, list):
-        return len(one) == len(other) and all(are_close(a, b, tolerance) for a, b in zip(one, other, strict=True))
+        return len(one) == len(other) and all(
+            are_close(a, b, tolerance, scales, key) for a, b in zip(one, other, strict=True)
+        )
     if {type(one), type(other)} in ({float}, {int, float}):
-        return math.isclose(one, other, rel_tol=tolerance, abs_tol=tolerance)
+        return math.isclose(one, other, rel_tol=tolerance, abs_tol=tolerance * (scales or {}).get(key, 1))
     return bool(one == other)
 
 

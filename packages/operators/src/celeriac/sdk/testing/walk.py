@@ -52,9 +52,8 @@ class Walk:
         self._fixed = RunValues(content, supplied.parameters, interval)
         self._order = Order(self._nodes)
         self._workspace = Workspace([node.bundle for node in self._nodes.values() if node.bundle], self._fixed.context)
-        self._attempts = Attempts(
-            self._workspace, supplied, {"frames": content["frames"]} if "frames" in content else {}, connections
-        )
+        defaults: dict[str, Any] = {name: content[name] for name in ("frames", "list_answers") if name in content}
+        self._attempts = Attempts(self._workspace, supplied, defaults, connections)
         self._outcomes: dict[str, Outcome] = {}
 
     def run(self) -> LocalRun:

@@ -11,7 +11,7 @@ from ...artifacts.models import Scores
 from ...errors import InvalidInput
 from ...imported.model import ImportedModel, RowRefused
 from ...imported.objects.calling import Answers, list_rows
-from ...imported.pyfunc.answers import are_close
+from ...imported.pyfunc.answers import are_close, measure_scales
 from ...tabular.columns import label_text
 from ...tabular.extremes import find_extreme_rows
 
@@ -69,7 +69,7 @@ def _depends_on_batch(model: ImportedModel, rows: pa.Table, names: list[str]) ->
     for index in find_extreme_rows(rows, names[:1])[:2] or [0]:
         own = _try_rows(model, other := rows.slice(index, 1))
         together = _try_rows(model, pa.concat_tables([other, gaps, other]))
-        if own and together and not are_close(together, [*own, *alone, *own]):
+        if own and together and not are_close(together, [*own, *alone, *own], scales=measure_scales(together)):
             return True
     return False
 
