@@ -4,6 +4,8 @@ import { compareSignatures } from '../src/models/signature-changes.ts'
 const column = (name: string, more = {}) => ({ name, type: 'number', nullable: false, ...more })
 const [a, b] = [column('a'), column('b')]
 const optional = column('b', { nullable: true })
+const named = { ...optional, required: true }
+const oneOf = (...categories: number[]) => column('a', { categories })
 
 test.each([
   ['the same inputs', [a, b], [a, b], []],
@@ -16,6 +18,19 @@ test.each([
   ['a whole number that may have a fraction', [column('a', { integer: true })], [a], ['retyped a']],
   ['an input that may no longer be missing', [optional], [b], ['required b 422']],
   ['an input that may now be missing', [b], [optional], []],
+  ['a nullable input that must now be named', [optional], [named], ['required b 422']],
+  ['a new nullable input that must be named', [a], [a, named], ['added b 422']],
+  ['newly declared categories', [a], [oneOf(1)], ['narrowed a 422']],
+  ['a category in place of another', [oneOf(1, 2)], [oneOf(1, 3)], ['narrowed a 422']],
+  ['more categories', [oneOf(1)], [oneOf(2, 1)], []],
+  ['a zone that is no longer declared', [column('a', { zone: 'Asia/Tokyo' })], [a], ['rezoned a']],
+  ['a number that becomes a list', [a], [column('a', { list: true })], ['retyped a 422']],
+  [
+    'a list that may now have any length',
+    [column('a', { list: 2 })],
+    [column('a', { list: true })],
+    ['retyped a'],
+  ],
   ['inputs in another order', [a, b], [b, a], ['reordered ']],
 ])('comparing signatures with %s', (_what, before, after, expected) => {
   const changes = compareSignatures({ inputs: before }, { inputs: after })
@@ -30,6 +45,12 @@ test('outputs that disappear or change their type are reported, and new ones are
     { kind: 'output_retyped', column: 'a', from: 'number', to: 'string' },
     { kind: 'output_removed', column: 'b' },
   ])
+})
+
+test('a version that becomes strict can refuse requests', () => {
+  const strict = { inputs: [a], strict: true }
+  expect(compareSignatures({ inputs: [a] }, strict)).toMatchObject([{ kind: 'strict', isRefused: true }])
+  expect(compareSignatures(strict, strict)).toEqual([])
 })
 
 test('a signature that is not known is not taken for an unchanged one', () => {

@@ -2,8 +2,17 @@
 
 export interface SignatureChange {
   readonly kind:
-    'added' | 'removed' | 'retyped' | 'required' | 'reordered' | 'output_removed' | 'output_retyped'
-  /** Empty for `reordered`. */
+    | 'added'
+    | 'removed'
+    | 'retyped'
+    | 'required'
+    | 'narrowed'
+    | 'rezoned'
+    | 'strict'
+    | 'reordered'
+    | 'output_removed'
+    | 'output_retyped'
+  /** Empty for `reordered` and `strict`. */
   readonly column: string
   /** The types before and after; null where the column is absent. */
   readonly from: string | null
@@ -17,12 +26,36 @@ interface Column {
   readonly type: string
   readonly nullable?: boolean
   readonly integer?: boolean
+  readonly required?: boolean
+  readonly categories?: readonly unknown[]
+  readonly zone?: string
+  readonly list?: boolean | number
 }
 
-const typeOf = ({ type, integer }: Column): string => (integer === true ? 'integer' : type)
+const itemTypeOf = ({ type, integer }: Column): string => (integer === true ? 'integer' : type)
+function typeOf(column: Column): string {
+  const { list = false } = column
+  return itemTypeOf(column) + (list === false ? '' : `[${list === true ? '' : list}]`)
+}
+const isOptional = ({ nullable, required }: Column): boolean => nullable === true && required !== true
+const isStrict = (signature: unknown): boolean => (signature as { strict?: boolean }).strict === true
 
 /** Every value of the first type is also one of the second. */
 const widenings = new Set(['integer number', 'datetime string'])
+
+function isWidened(was: Column, column: Column): boolean {
+  const [from, to] = [itemTypeOf(was), itemTypeOf(column)]
+  const [old, next] = [was.list ?? false, column.list ?? false]
+  return (from === to || widenings.has(`${from} ${to}`)) && (old === next || (old !== false && next === true))
+}
+
+function losesCategories(was: Column, { categories }: Column): boolean {
+  const kept = new Set(categories)
+  return categories !== undefined && (was.categories?.some((each) => !kept.has(each)) ?? true)
+}
+
+const losesMissing = (was: Column, column: Column): boolean =>
+  (was.nullable === true && column.nullable !== true) || (isOptional(was) && !isOptional(column))
 
 function readColumns(signature: unknown, part: 'inputs' | 'outputs'): ReadonlyMap<string, Column> | null {
   const columns = (signature as Readonly<Record<string, unknown>> | null | undefined)?.[part]
@@ -42,13 +75,15 @@ export function compareSignatures(before: unknown, after: unknown): readonly Sig
   for (const column of next.values()) {
     const was = old.get(column.name)
     // A row with an unknown key may not leave out an optional column, since the key may be its misspelt name.
-    if (was === undefined) add('added', undefined, column, column.nullable !== true || removed.length > 0)
+    if (was === undefined) add('added', undefined, column, !isOptional(column) || removed.length > 0)
     else {
-      const [from, to] = [typeOf(was), typeOf(column)]
-      if (from !== to) add('retyped', was, column, !widenings.has(`${from} ${to}`))
-      if (was.nullable === true && column.nullable !== true) add('required', was, column, true)
+      if (typeOf(was) !== typeOf(column)) add('retyped', was, column, !isWidened(was, column))
+      if (losesMissing(was, column)) add('required', was, column, true)
+      if (losesCategories(was, column)) add('narrowed', was, column, true)
+      if ((was.zone ?? 'UTC') !== (column.zone ?? 'UTC')) add('rezoned', was, column)
     }
   }
+  if (isStrict(after) && !isStrict(before)) add('strict', undefined, undefined, true)
   for (const column of removed) add('removed', column)
   const shared = [...old.keys()].filter((name) => next.has(name))
   if ([...next.keys()].filter((name) => old.has(name)).some((name, place) => name !== shared[place]))
