@@ -43,6 +43,8 @@ export async function storeLabels(
   const flushed = log.flush()
   const time = clock.now()
   const keys = new Set<string>()
+  const labels = new Map<string, unknown>()
+  const conflicting = new Set<string>()
   const counts: Counts = {
     stored: 0,
     empty: 0,
@@ -71,6 +73,9 @@ export async function storeLabels(
       const unsampled = isSampled(key, settings) ? undefined : true
       if (unsampled) counts.unsampled++
       else if (keys.size <= mostSearchedKeys) keys.add(key)
+      if (labels.has(key)) {
+        if (labels.get(key) !== label) conflicting.add(key)
+      } else if (labels.size < mostSearchedKeys) labels.set(key, label)
       return encodeLine({ key, time, label, unsampled })
     }
     return ''
@@ -92,15 +97,22 @@ export async function storeLabels(
   }
   // This ends a search that is still running.
   keys.clear()
-  return { ...counts, warnings: listWarnings(counts) }
+  return { ...counts, warnings: listWarnings(counts, [...conflicting]) }
 }
 
-function listWarnings({ rejected, rejected_rows: rows, unknown, unknown_keys: keys }: Counts): string[] {
+function listWarnings(
+  { rejected, rejected_rows: rows, unknown, unknown_keys: keys }: Counts,
+  conflicting: readonly string[],
+): string[] {
   const warnings = rows.map(
     ({ row, key, problem }) =>
       `row ${row}${key === null ? '' : ` (key ${show(key)})`} was rejected: ${problem}`,
   )
   if (rejected > rows.length) warnings.push(`further rejected rows: ${rejected - rows.length}`)
+  if (conflicting.length > 0)
+    warnings.push(
+      `keys with different labels: ${conflicting.length}, such as ${conflicting.slice(0, 5).map(show).join(', ')}; the last row takes precedence, so check the key column`,
+    )
   if (unknown === null)
     warnings.push('not all keys could be looked up now; monitor_model reports the unknown ones')
   else if (unknown > 0)

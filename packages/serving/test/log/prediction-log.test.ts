@@ -171,6 +171,18 @@ test('unknown keys and wrong labels are counted and named, and lose none of the 
   expect((await read()).flatMap((line) => line.label ?? [])).toEqual([1, 0, 0])
 })
 
+test('a repeated key is named only if its labels differ', async () => {
+  const { answer, label } = await setup()
+  answer([7, 8])
+  const { warnings } = await label([
+    [7, 1],
+    [8, 1],
+    ['7.0', 0],
+    [8, 'TRUE'],
+  ])
+  expect(warnings).toEqual([expect.stringContaining('keys with different labels: 1, such as "7";')])
+})
+
 test('keys and labels are read by their meaning', () => {
   expect([7, '7', '7.00', ' 7 ', '007', '1.10', '', {}].map(readKey)).toEqual([
     '7',
