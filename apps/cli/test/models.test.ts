@@ -47,6 +47,16 @@ beforeEach(() => {
 
 const asked = () => server.asked.map(({ method, url, body }) => [method, url, body])
 
+test('a version is shown with the rules of its inputs', async () => {
+  const inputs = [
+    { name: 'at', type: 'datetime', required: true, zone: 'Asia/Tokyo' },
+    { name: 'tags', type: 'string', list: true, categories: ['a', 'b'] },
+  ]
+  respond = () => ({ body: { ...version, signature: { inputs } } })
+  const { out } = await server.run('models', 'show', 'm')
+  expect(out).toContain('at (datetime, required, Asia/Tokyo), tags (list of string, one of ["a","b"])')
+})
+
 test('a version is shown with its lineage and how it is served', async () => {
   respond = () => ({ body: version })
   const { code, out } = await server.run('models', 'show', '信用/a', '--alias', 'champion')

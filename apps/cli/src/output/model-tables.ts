@@ -1,4 +1,10 @@
-import type { ModelChangeView, ModelRouteView, ModelStateView, ModelView } from '@celeriac/contracts'
+import type {
+  ModelChangeView,
+  ModelRouteView,
+  ModelStateView,
+  ModelView,
+  SignatureColumn,
+} from '@celeriac/contracts'
 import type { Io } from '../io.ts'
 import { readPlainName } from './algorithm-name.ts'
 import { localTime } from './duration.ts'
@@ -98,13 +104,29 @@ const mostInputs = 6
 function inputsOf(signature: unknown): string {
   const inputs = (signature as { readonly inputs?: unknown } | null)?.inputs
   if (!Array.isArray(inputs)) return ''
-  const shown = inputs
-    .slice(0, mostInputs)
-    .map(
-      (input: Readonly<Record<string, unknown>>) =>
-        `${textOf(input['name'])} (${input['integer'] === true ? 'integer' : textOf(input['type'])})`,
-    )
+  const shown = inputs.slice(0, mostInputs).map((input: SignatureColumn) => describeInput(input))
   return [...shown, ...(inputs.length > mostInputs ? [`${inputs.length - mostInputs} more`] : [])].join(', ')
+}
+
+const mostCategories = 10
+
+function describeInput({
+  name,
+  type,
+  integer,
+  list = false,
+  required,
+  zone,
+  categories,
+}: SignatureColumn): string {
+  const facts = [`${list === false ? '' : 'list of '}${integer === true ? 'integer' : type}`]
+  if (required === true) facts.push('required')
+  if (zone !== undefined) facts.push(zone)
+  if (categories !== undefined)
+    facts.push(
+      `one of ${categories.length > mostCategories ? `${categories.length} categories` : oneLine(JSON.stringify(categories))}`,
+    )
+  return `${name} (${facts.join(', ')})`
 }
 
 function pairs(value: unknown): string {
