@@ -26,7 +26,7 @@ export const stopping = (): AppError =>
 export const noWorker = (): AppError =>
   new AppError(
     'PREDICT_SHED',
-    'no worker serves predictions now: start one with `celeriac worker -Q predict`',
+    'no worker serves predictions now: start one with `celeriac worker -Q predict`, or resume one that `celeriac workers` shows as paused',
     {
       details: { reason: 'no_worker' },
     },
