@@ -229,16 +229,8 @@ test('predict sends rows and prints the answers', async () => {
       warnings: [{ code: 'missing_input', input: 'b', rows: [0], values: [], message: '"b" is missing' }],
     },
   })
-  const { out, err } = await server.run(
-    'predict',
-    'm',
-    '--row',
-    '{"a":1}',
-    '--version',
-    '3',
-    '--timeout',
-    '2',
-  )
+  const options = ['--row', '{"a":1}', '--version', '3', '--timeout', '2']
+  const { out, err } = await server.run('predict', 'm', ...options)
   expect(server.asked[0]).toMatchObject({
     url: '/api/v1/models/m/predict?version=3',
     body: '{"rows":[{"a":1}]}',

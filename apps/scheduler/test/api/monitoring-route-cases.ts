@@ -4,6 +4,7 @@ const json = (body: string) => ({ type: 'application/json', body })
 
 export const monitoringRouteCases = (notJson: NonNullable<RouteCase['bad']>): Record<string, RouteCase> => ({
   listModelChanges: { good: () => ({ path: '/api/v1/models/model/changes', status: 200 }) },
+  getModelLogs: { good: () => ({ path: '/api/v1/models/model/versions/1/logs', status: 200 }) },
   getPredictionLog: { good: () => ({ path: '/api/v1/models/model/log', status: 200 }) },
   startPredictionLog: {
     good: () => ({ path: '/api/v1/models/model/log', status: 200, options: json('{"key":"id"}') }),

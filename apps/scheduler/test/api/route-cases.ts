@@ -218,7 +218,6 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   downloadModelVersion: { good: () => ({ path: '/api/v1/models/model/versions/1/download', status: 200 }) },
   getModelRoute: { good: () => ({ path: '/api/v1/models/model/route', status: 200 }) },
   ...monitoringRouteCases(notJson),
-  getModelLogs: { good: () => ({ path: '/api/v1/models/model/versions/1/logs', status: 200 }) },
   setModelAlias: {
     good: () => ({ path: '/api/v1/models/model/aliases/blue', status: 200, options: json('{"version":2}') }),
     bad: [

@@ -123,7 +123,7 @@ test("a private team gives nothing to another team's work, even if a member star
       ['models/fraud/batch-predict', { dataset: 7 }],
       ['models/churn/batch-predict', { dataset: 70 }],
     ])
-      await expect(by('POST', path, body), `${path} ${JSON.stringify(body)}`).rejects.toThrow(isPrivate)
+      await expect(by('POST', path, body), JSON.stringify([path, body])).rejects.toThrow(isPrivate)
     await expect(
       by(
         'POST',

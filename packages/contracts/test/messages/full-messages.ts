@@ -86,6 +86,7 @@ const command = (name, method, request, reply) => ({
   ),
 })
 const revokedCall = golden('revoked-call')['task failed']
+const labelledDay = { version: 1, day: '2027-01-01', predictions: 3, labels: 2, loss: 'mae', error: 1.5 }
 
 /** Every kind of message with its optional fields. `npm run golden` records them for a release. */
 export const writtenInFull = {
@@ -158,22 +159,7 @@ export const writtenInFull = {
       warnings: [{ code: 'leakage', message: 'm' }],
       values: { shops: ['a'], share: 1 },
       values_form: { '.share': 'float' },
-      model_days: {
-        name: 'm',
-        days: [
-          {
-            version: 1,
-            day: '2027-01-01',
-            predictions: 3,
-            labels: 2,
-            loss: 'mae',
-            error: 1.5,
-            held_out: 1,
-            worse: false,
-            metrics: { rmse: 2 },
-          },
-        ],
-      },
+      model_days: { name: 'm', days: [{ ...labelledDay, held_out: 1, worse: false, metrics: { rmse: 2 } }] },
       written_dataset: {
         id: 8,
         name: 'orders',
