@@ -269,8 +269,14 @@ async function bundle(folder, isClient) {
     plugin.onResolve({ filter: /\/pg-database\.js$/ }, ({ path, resolveDir, namespace }) => {
       if (namespace === 'lazy') return null
       const file = join(resolveDir, path)
-      const create = `new (require('./${basename(file)}').PgDatabase)(options)`
-      lazySources.set(file, `export function PgDatabase(options) { return ${create} }`)
+      const create = `new (require('./${basename(file)}').PgDatabase)(...args)`
+      lazySources.set(file, `export function PgDatabase(...args) { return ${create} }`)
+      return { path: file, namespace: 'lazy' }
+    })
+    plugin.onResolve({ filter: /^drizzle-orm\/node-postgres$/ }, ({ path, importer }) => {
+      if (!isOurs(importer)) return null
+      const file = resolveFrom(importer, path).replace(/\.cjs$/, '.js')
+      lazySources.set(file, `export const drizzle = (client) => require('./index.js').drizzle(client)`)
       return { path: file, namespace: 'lazy' }
     })
     // Commander needs it only for subcommands that are programs of their own.
