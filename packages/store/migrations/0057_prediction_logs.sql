@@ -19,6 +19,8 @@ CREATE TABLE "model_days" (
 
 ALTER TABLE "model_days" ADD CONSTRAINT "model_days_version_fk" FOREIGN KEY ("name","version") REFERENCES "model_versions"("name","version") ON DELETE cascade ON UPDATE no action;
 
+CREATE INDEX "model_days_labelled" ON "model_days" USING btree ("name","version","day") WHERE labels > 0;
+
 CREATE FUNCTION record_model_days() RETURNS trigger
 LANGUAGE plpgsql
 SET enable_seqscan = off

@@ -201,6 +201,9 @@ export const modelDays = pgTable(
   },
   (table) => [
     primaryKey({ name: 'model_days_pkey', columns: [table.name, table.day, table.version] }),
+    index('model_days_labelled')
+      .on(table.name, table.version, table.day)
+      .where(sql`labels > 0`),
     foreignKey({
       name: 'model_days_version_fk',
       columns: [table.name, table.version],

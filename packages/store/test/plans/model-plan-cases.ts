@@ -20,13 +20,17 @@ export async function fillModels(sql: RunSql): Promise<void> {
   await sql(`
     insert into drift_counts (name, version, slice, writer, counts)
     select name, 3, slice, gen_random_uuid(), '[1, 2]' from models, generate_series(1, 10) slice`)
+  await sql(`
+    insert into model_days (name, version, day, predictions, labels, metrics, measured_at)
+    select 'model-' || m, 3, (date '2020-01-01' + n)::text, 9, 9, '{}', now()
+    from generate_series(10, 19) m, generate_series(1, 3000) n`)
   await sql(`update models set revision = 100000`)
   // One version of each model lies archived, which nothing names.
   await sql(`delete from model_aliases where version = 9`)
   await sql(`update model_versions set archived_at = now() - id * interval '1 second' where version = 9`)
   await sql('vacuum analyze models')
   await sql('vacuum analyze model_versions')
-  await sql('analyze model_aliases, model_traffic, model_changes, drift_counts')
+  await sql('analyze model_aliases, model_traffic, model_changes, drift_counts, model_days')
 }
 
 interface Case {

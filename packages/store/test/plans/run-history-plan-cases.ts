@@ -88,6 +88,7 @@ export const runHistoryCases = (dagId: string, runId: string) => ({
     {
       what: 'all of them',
       run: (store: Store) => store.listWorkerPauses(),
+      sorts: 'admins write each row',
       scans: { worker_pauses: 'admins write each row' },
     },
   ],
@@ -95,7 +96,7 @@ export const runHistoryCases = (dagId: string, runId: string) => ({
     {
       what: 'one',
       run: (store: Store) =>
-        store.saveWorkerPause({ kind: 'host', name: 'a', reason: null, pausedBy: 'ada', pausedAt: 0 }),
+        store.saveWorkerPause({ kind: 'host', name: 'a', reason: null, pausedBy: 'admin', pausedAt: 0 }),
     },
   ],
   deleteWorkerPause: [

@@ -40,14 +40,23 @@ export const listModelDays: Operation<'listModelDays'> = async (database, { name
 export const listLatestModelDays: Operation<'listLatestModelDays'> = async (database, limit) => {
   const { name, version, day } = modelDays
   const isServing = sql<boolean>`(pin_model(${name}) ->> 'version')::int is not distinct from ${version}`
-  const latest = sql`(select name, version, max(day) as day from model_days where labels > 0 group by 1, 2) l`
+  // The recursion takes one entry of `model_days_labelled` for each version, however many days it has.
+  const isLatest = sql`model_days.ctid = any(array(
+    with recursive latest as (
+      (select ctid as place, name, version from model_days where labels > 0 order by 2 desc, 3 desc, day desc limit 1)
+      union all
+      select n.* from latest l cross join lateral (
+        select d.ctid, d.name, d.version from model_days d
+        where d.labels > 0 and (d.name, d.version) < (l.name, l.version) order by 2 desc, 3 desc, d.day desc limit 1
+      ) n
+    ) select place from latest
+  ))`
   return database.query((db) =>
     db
       .select({ ...dayColumns, isServing })
       .from(modelDays)
-      .innerJoin(latest, sql`(l.name, l.version, l.day) = (${name}, ${version}, ${day})`)
       .innerJoin(modelVersions, and(eq(modelVersions.name, name), eq(modelVersions.version, version)))
-      .where(isNull(modelVersions.archivedAt))
+      .where(and(isLatest, isNull(modelVersions.archivedAt)))
       .orderBy(desc(day), name, desc(version))
       .limit(limit),
   )

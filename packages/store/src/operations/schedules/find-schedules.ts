@@ -14,10 +14,11 @@ const byName: Statement = {
 }
 
 // An empty text comes before every name: the first page needs no other statement.
+// With `<> all`, the generic plan would expect no rows, and sort the whole table.
 const page: Statement = {
   name: 'list_schedules',
   text: `select ${scheduleColumns} from schedules s where s.name > $1 and ($3::text is null or s.team = $3)
-    and s.team <> all($4::text[]) order by s.name limit $2`,
+    and not ($4::text[] @> array[s.team]) order by s.name limit $2`,
 }
 
 // Index: `schedules_of_dag`. A target names its DAG by id, in any case, or by its exact name.
