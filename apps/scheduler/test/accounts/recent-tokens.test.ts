@@ -120,9 +120,8 @@ test('the use of a listed token is noted once a minute', async () => {
 })
 
 test('only predictions, their metadata and scrapes accept a token without the database', () => {
-  expect(
-    routes.filter(outlivesDatabase).map(({ method, path }) => `${method} ${path}`),
-  ).toMatchInlineSnapshot(`
+  expect(routes.filter(outlivesDatabase).map(({ method, path }) => `${method} ${path}`))
+    .toMatchInlineSnapshot(`
     [
       "post /api/v1/models/{name}/predict",
       "get /v2",

@@ -3,6 +3,7 @@ import { readdir } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { deploy } from '../../../../packages/testkit/src/store-conformance/model-fixture.ts'
 import { routes } from '../../src/api/route-table.ts'
 import { startApi, token, type Harness } from './api-harness.ts'
 import { openRaw, raw, readRaw } from './raw-request.ts'
@@ -11,6 +12,9 @@ const times = { bodyMs: 200, uploadStallMs: 200, readerStallMs: 30_000 }
 let api: Harness
 beforeAll(async () => {
   api = await startApi({ times })
+  // A file of labels is read only for a model that has a prediction log.
+  await deploy(api.store, [{ name: '1', model_uri: 'file:///m' }])
+  await api.call('PUT', '/api/v1/models/1/log')
 })
 afterAll(() => api.close())
 

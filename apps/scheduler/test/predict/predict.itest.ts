@@ -91,7 +91,7 @@ test.each([
   ['too many rows', { rows: Array.from({ length: 1_001 }, () => ({ a: 1 })) }],
   ['lists without columns', { rows: [[1]] }],
   ['a nested value', { rows: [{ a: { b: 1 } }] }],
-  ['a nested list', { rows: [{ a: [1] }] }],
+  ['a nested list', { rows: [{ a: [[1]] }] }],
   ['a column without a name', { rows: [[1]], columns: [''] }],
   ['columns that are none', { rows: [[1]], columns: 'a' }],
   ['an unknown key', { rows: [{ a: 1 }], row: 1 }],
