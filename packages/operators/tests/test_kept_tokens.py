@@ -71,7 +71,7 @@ def test_a_bare_word_stays_missing_with_a_warning_if_training_had_it_both_ways(w
     _, uri, trained = train(workspace, read(workspace, data_id).out())
     scored = batch(workspace, uri, data_id)
     assert scores_of(scored) == trained
-    assert [warning["code"] for warning in scored.raw["warnings"]] == ["category_read_as_missing"]
+    assert [warning["code"] for warning in scored.raw["warnings"]] == ["missing_input", "category_read_as_missing"]
 
 
 @pytest.mark.parametrize(("below", "kept"), [(500, {}), (501, {"region": ["NA"]})])

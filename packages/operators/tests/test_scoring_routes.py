@@ -63,4 +63,4 @@ def test_a_batch_warns_if_the_tokens_of_its_data_set_hide_a_category(workspace):
     reading = {"delimiter": ",", "decimal": ".", "null_tokens": ["", "NA"], "types": "si", "declared": []}
     data_id = workspace.dataset("today", "land,n\nNA,1\nDE,2\n", reading=reading)
     batch = routes.run("model_batch_predict", {"data_id": data_id, "deployment": routes.deploy()})
-    assert [warning["code"] for warning in batch.raw["warnings"]] == ["category_read_as_missing"]
+    assert [warning["code"] for warning in batch.raw["warnings"]] == ["missing_input", "category_read_as_missing"]
