@@ -48,7 +48,7 @@ export async function crawl(options: CrawlOptions): Promise<{ routes: string[]; 
     const urls = (await expand(route)).flatMap((path) =>
       ['', ...choices].map((choice) => `${path}?${[queries[route], choice].filter(Boolean).join('&')}`),
     )
-    const reader = get['x-least-role'] === 'admin' ? admin : viewer
+    const reader = ['editor', 'admin'].includes(get['x-least-role'] ?? '') ? admin : viewer
     const readOn = async (): Promise<void> => {
       for (let url = urls.pop(); url !== undefined; url = urls.pop())
         pages.push({ route, url, ...(await read(reader, url, get)) })

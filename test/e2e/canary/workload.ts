@@ -136,5 +136,6 @@ export async function fillCatalogs({ admin, viewer }: Scene): Promise<{ bundle: 
   })
   await admin.waitFor(training, ['succeeded'])
   await post(admin, '/api/v1/connections/check', {})
+  await post(admin, '/api/v1/worker-pauses', { kind: 'host', name: 'spare', reason: marker })
   return { bundle: bundle.id, training }
 }
