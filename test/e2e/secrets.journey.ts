@@ -175,6 +175,8 @@ beforeAll(async () => {
     storedResult[path] = await admin.json('GET', `/api/v1/tasks/${calls.items[0]?.id}${path}`)
   const metrics = platform.workerUrls.map(async (url) => (await fetch(`${url}/metrics`)).text())
   channels.set('worker metrics', (await Promise.all(metrics)).join('\n'))
+  // The pause has a marker at the broker, which would be left behind.
+  await post(admin, '/api/v1/worker-pauses/resume', { kind: 'host', name: 'spare' })
   receivers.release()
   // The services send their last spans when they stop.
   await stopServices()
