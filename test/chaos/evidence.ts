@@ -51,9 +51,10 @@ export async function gatherEvidence(
   accepted: readonly SubmittedRun[],
   faults: readonly Fault[],
   ledger: string,
+  otherRuns: readonly { id: string }[] = [],
 ): Promise<Evidence> {
   // First: what is left needs a moment to go, and must go by itself.
-  const leftovers = [...(await leftoversOf(fleet)), ...(await strangers(fleet, accepted))]
+  const leftovers = [...(await leftoversOf(fleet)), ...(await strangers(fleet, [...accepted, ...otherRuns]))]
   const [scheduler] = fleet.schedulers
   if (scheduler === undefined) throw new Error('the fleet has no scheduler')
   const runs: { plan: RunPlan; view: RunView }[] = []
@@ -144,7 +145,7 @@ async function leftoversOf(fleet: Fleet): Promise<readonly string[]> {
 }
 
 /** Runs that nobody was told of, or that were lost. */
-async function strangers(fleet: Fleet, accepted: readonly SubmittedRun[]): Promise<readonly string[]> {
+async function strangers(fleet: Fleet, accepted: readonly { id: string }[]): Promise<readonly string[]> {
   const stored = await fleet.platform.withDatabase(async (client) => {
     const { rows } = await client.query<{ id: string }>('SELECT id FROM runs')
     return new Set(rows.map(({ id }) => id))

@@ -4,6 +4,7 @@ import { PrometheusServer } from '../deploy/prometheus-server.ts'
 import type { Fleet, Member } from '../support/fleet.ts'
 import { until } from '../support/until.ts'
 import { OpenLoad } from './open-load.ts'
+import type { Outages } from './outages.ts'
 
 const model = 'iris-kmeans'
 const row = { sepal_len: 5, sepal_width: 3, petal_len: 1, petal_width: 1 }
@@ -40,7 +41,7 @@ export class DatabaseDrill {
   #viewer: string
   #revoked: string
 
-  async start(fleet: Fleet): Promise<void> {
+  async start({ fleet, otherRuns }: Outages): Promise<void> {
     this.#fleet = fleet
     const scheduler = fleet.schedulers[0]!
     const { api } = scheduler
@@ -56,7 +57,8 @@ export class DatabaseDrill {
       targets: { 'celeriac-scheduler': hostsOf(fleet.schedulers), 'celeriac-worker': hostsOf(fleet.workers) },
       speedUp: 10,
     })
-    await api.json('POST', '/api/train', '{"cluster_number": 3}')
+    const training = await api.json<{ train_task_id: string }>('POST', '/api/train', '{"cluster_number": 3}')
+    otherRuns.push({ id: training.train_task_id })
     await until(async () =>
       expect(await this.#prometheus.query('up == 1')).toHaveLength(fleet.members.length),
     )

@@ -15,7 +15,7 @@ afterAll(() => outages?.destroy())
 
 describe('under predictions, and watched by Prometheus', () => {
   const drill = new DatabaseDrill()
-  beforeAll(() => drill.start(outages.fleet))
+  beforeAll(() => drill.start(outages))
   afterAll(() => drill.stop())
 
   test('PostgreSQL stops: no prediction fails, and its alert is the first and the only page', async () => {

@@ -25,7 +25,7 @@ afterAll(async () => {
 test('the database hangs: both schedulers predict, and its alert is the only one', async () => {
   const drill = new DatabaseDrill()
   onTestFinished(() => drill.stop())
-  await drill.start(outages.fleet)
+  await drill.start(outages)
   const since = Date.now()
   await outages.expectRecoveryFrom(frozenDatabase, async () => {
     await drill.expectOnlyPredictionsAndScrapes()

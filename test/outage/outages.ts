@@ -14,6 +14,8 @@ import type { Outage } from './outage-kinds.ts'
 
 /** A fleet that loses one dependency after another while it has work. */
 export class Outages {
+  /** These runs were accepted, but write nothing to the ledger. */
+  readonly otherRuns: { id: string }[] = []
   readonly fleet: Fleet
   readonly #disk: FillableDisk
   readonly #ledger: string
@@ -82,7 +84,13 @@ export class Outages {
   }
 
   async expectLedgerToHold(outageCount: number): Promise<void> {
-    const evidence = await gatherEvidence(this.fleet, this.#submitter.accepted, this.#faults, this.#ledger)
+    const evidence = await gatherEvidence(
+      this.fleet,
+      this.#submitter.accepted,
+      this.#faults,
+      this.#ledger,
+      this.otherRuns,
+    )
     expect(prove(evidence).violations).toEqual([])
     expect(evidence.runs.length).toBeGreaterThanOrEqual(3 * outageCount)
   }
