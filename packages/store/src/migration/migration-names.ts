@@ -58,4 +58,8 @@ export const migrationNames: readonly string[] = [
   '0055_worker_pauses',
   '0056_private_teams',
   '0057_prediction_logs',
+  '0058_follower_intervals',
+  '0059_written_targets',
+  '0060_output_history',
+  '0061_model_verdicts',
 ]

@@ -1,0 +1,1 @@
+-- compatible: changes nothing.
