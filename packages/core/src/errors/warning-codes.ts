@@ -26,6 +26,22 @@ export const readingDoubts = {
   bare_quote: 'A quote in an unquoted cell, as in `12" pipe`, was kept as text. Quote the cell.',
 }
 
+/** These warnings say that a result is doubtful, although its operator did what it was asked to. */
+export const verdicts = {
+  no_better_than_baseline:
+    'The model hardly beats always answering the commonest label or the mean. Add features, or change the threshold if the message says so.',
+  leaking_feature:
+    'One feature alone predicts the label, or the label was computed from features. Leave them out unless they are known at prediction time.',
+  similar_labels: 'Labels that differ only by case or padding count as separate classes. Spell them alike.',
+  join_matched_nothing: 'No row of a join has a match. Check the keys of both tables.',
+  join_keys_differ:
+    'Many more rows of a join would match if case and padding were ignored. Spell the keys alike.',
+  join_repeats_rows: 'A join repeats rows, probably by accident. Deduplicate the right table, or add a key.',
+  feature_missing:
+    'A feature is missing in every row that is scored. Check the source or join that supplies it.',
+}
+export type VerdictCode = keyof typeof verdicts
+
 /**
  * Every warning that Celeriac gives an operator, by subject: one sentence of meaning, then what to do.
  * `test_warning_codes_unit.py` checks Python, TypeScript and SQL against this table.
@@ -105,6 +121,7 @@ export const warningCodes = {
       'A pandas index or a date is not used as a feature. Name the index in `x_cols`, or convert dates with `date_parts`.',
     rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
   },
+  Verdicts: verdicts,
   'Live error': {
     model_worse: 'The live error clearly exceeds the held-out error. Check the labels, then train again.',
     not_judged: 'The version has no labels or no held-out error. Send labels, or set `held_out`.',
