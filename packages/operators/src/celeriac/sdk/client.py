@@ -5,33 +5,29 @@ from __future__ import annotations
 import datetime
 import os
 import re
-import subprocess
 import tempfile
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, Any
 
 from . import frames
 from .approvals import Approval, list_approvals
 from .arguments import write_parameters
-from .dags import Dag, Events, write_events
+from .dags import Events, write_events
 from .display import notify
-from .documents import Document, read_document
-from .errors import ApiError, CeleriacError, Json, describe_problem
+from .documents import read_document
+from .errors import CeleriacError, Json
 from .estimators import export_estimator
 from .expressions import omit_none, to_json
 from .frames import Dataset
 from .models import Model
-from .projects import find_project
 from .runs import Run
+from .submission import DagSource, load_document, report_answer, send_document
 from .target import find_target
 from .transport import Transport, route
 
 if TYPE_CHECKING:
     import pandas as pd
-
-DagSource = Dag | str | os.PathLike[str]
 
 
 class Client:
@@ -112,7 +108,7 @@ class Client:
         }
         body = {**to_json(omit_none(body), "the options"), "dataset": self._find_dataset_id(data)}
         task = self._transport.send("POST", "train", body, key=_create_key())
-        _report(task, None)
+        report_answer(task, None)
         return Run(self._transport, task["run_id"])
 
     def run(
@@ -138,31 +134,22 @@ class Client:
             raise CeleriacError("due_at takes a date, or a datetime with a time zone")
         due = due_at.isoformat() if isinstance(due_at, datetime.date) else due_at
         options = omit_none({**options, "draft": draft or None, "dry_run": dry_run or None, "due_at": due})
-        key, document = idempotency_key or _create_key(), _load_document(dag)
+        key, document = idempotency_key or _create_key(), load_document(dag)
         if document is None:
             body = omit_none({**options, "parameters": values})
             view = self._transport.send("POST", route("dags", str(dag), "runs"), body, key=key)
-            _report(view, None)
+            report_answer(view, None)
             return Run(self._transport, view["id"])
         query = {**options, "parameters": values or None}
-        with _locating_problems(document):
-            view = self._transport.send(
-                "POST", "runs", self._send_code(document), query=query, key=key, origin=_describe_origin(document)
-            )
-        _report(view, document)
+        view = send_document(self._transport, "runs", document, query, key)
         return Run(self._transport, view["id"], document.relocate)
 
     def register(self, dag: DagSource, *, name: str | None = None) -> Json:
         """Registers a DAG without running it, and applies its schedule. Unchanged content creates no new version."""
-        document = _load_document(dag)
+        document = load_document(dag)
         if document is None:
             raise CeleriacError(f"{dag!r} is neither a @dag function, a YAML file nor YAML text")
-        with _locating_problems(document):
-            view = self._transport.send(
-                "POST", "dags", self._send_code(document), query={"name": name}, origin=_describe_origin(document)
-            )
-        _report(view, document)
-        return view
+        return send_document(self._transport, "dags", document, {"name": name})
 
     def dags(self, *, tag: str | None = None, owner: str | None = None, archived: bool = False) -> list[Json]:
         """The published DAGs, or only the archived ones."""
@@ -309,58 +296,6 @@ class Client:
             return self.dataset(data).id
         return data if isinstance(data, int) else (data if isinstance(data, Dataset) else self.upload(data)).id
 
-    def _send_code(self, document: Document) -> Json:
-        """Uploads the bundles, and returns the request body for the document."""
-        if document.project is not None:
-            document.project.require_server(self.server)
-        for files in document.bundles.values():
-            self._transport.send("POST", "bundles", {"files": files}, is_repeatable=True)
-        return {"source": document.source}
-
-
-def _load_document(dag: DagSource) -> Document | None:
-    if isinstance(dag, Dag):
-        return dag.compile()
-    document = read_document(dag)
-    if document is not None and document.filename is not None and find_project(document.filename) is not None:
-        from .dag_files import load_dag
-
-        return load_dag(document.filename).pack()
-    return document
-
-
-def _describe_origin(document: Document) -> Json:
-    # The file name of a notebook's cell is made up.
-    is_file = document.filename is not None and os.access(document.filename, os.F_OK)
-    project = document.project.describe() if document.project else {}
-    file = Path(str(document.filename)) if is_file else None
-    return omit_none({"kind": "sdk", **project, "file": file and file.name, "commit": _read_commit(file)})
-
-
-def _read_commit(file: Path | None) -> str | None:
-    """The commit of the file, or of a notebook's folder. It ends in `-dirty` unless it holds the code as it is."""
-    git = ["git", "--no-optional-locks", "-c", "core.fsmonitor=false", "-C", str(file.parent if file else ".")]
-
-    def ask(*arguments: str) -> bytes:
-        return subprocess.run([*git, *arguments], capture_output=True, check=True, timeout=10).stdout.strip()
-
-    try:
-        commit = ask("rev-parse", "--verify", "HEAD").decode()
-        # The DAG may import any tracked module, and git knows nothing of a notebook's unsaved cells.
-        is_clean = file and ask("ls-files", "--", file.name) and not ask("status", "--porcelain", "-uno")
-    except (OSError, subprocess.SubprocessError):
-        return None
-    return commit if is_clean else f"{commit}-dirty"
-
-
-@contextmanager
-def _locating_problems(document: Document) -> Iterator[None]:
-    try:
-        yield
-    except ApiError as error:
-        error.locate(document.find_place)
-        raise
-
 
 def _report_replacement(view: Json) -> None:
     for fate, options in view.get("inherited_options", {}).items():
@@ -374,26 +309,6 @@ def _report_replacement(view: Json) -> None:
             if names := changes["readers"][kind]:
                 parts.append(f"{words}: {', '.join(names)}")
         notify(f"warning: {'; '.join(parts)}")
-
-
-def _report(answer: Json, document: Document | None) -> None:
-    for warning in answer.get("warnings", []):
-        notify(f"warning: {describe_problem({**warning, 'place': document and document.find_place(warning)})}")
-    if replaced := answer.get("replaced"):
-        name, version = answer.get("dag_name") or answer["name"], answer.get("dag_version") or answer["version"]
-        author = f" by {replaced['author']}" if "author" in replaced else ""
-        source = f" ({origin.get('file', origin['kind'])})" if (origin := replaced.get("origin")) else ""
-        notify(f"{name} is now v{version}, was v{replaced['version']}{author}{source}")
-    schedule = answer.get("schedule")
-    if schedule and schedule["change"] != "unchanged":
-        is_due = schedule["change"] != "removed" and schedule["enabled"]
-        # A schedule that starts on events has no next time.
-        due_at = is_due and schedule["next_due_at"]
-        notify(f"schedule {schedule['name']} {schedule['change']}" + (f"; next at {due_at}" if due_at else ""))
-    for name in answer.get("changed_schedules", []):
-        # The answer is a run or a published DAG, and only a run can be a draft.
-        advice = "; draft=True would not change it" if "dag_version" in answer else ""
-        notify(f"schedule {name} runs version {answer.get('dag_version') or answer['version']} from now on{advice}")
 
 
 def _read_dataset(view: Json) -> Dataset:
