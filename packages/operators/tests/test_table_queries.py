@@ -8,6 +8,7 @@ import random
 import re
 import shutil
 import threading
+import uuid
 import zipfile
 from collections import Counter, defaultdict
 from datetime import UTC, date, datetime, timedelta
@@ -23,6 +24,7 @@ from celeriac.errors import InvalidParams, OperatorError
 from celeriac.runner.operator_task import execute
 from celeriac.runtime.processors import share_cores
 from celeriac.storage import commit, storage
+from celeriac.table_queries import workbook
 
 MARKED = ["=1+1", "+x", "-2", "@a", "007", "1-2", "\tx", "TRUE", "＝1"]
 TEXTS = [*MARKED, "", " a ", "中文😀", 'a,"b"\r\nc', "\x00\x1b\uffff", "_x0041_x0042_", "_x0041\x01", "<&>", "%", "O'A"]
@@ -271,3 +273,19 @@ def test_excel_refuses_what_it_cannot_hold_and_a_scatter_chart_says_that_it_samp
     chart = long.ask("chart", x="n", y="n", bins=20)
     assert (chart["is_sample"], len(chart["points"])) == (True, 2000)
     assert fmean(each["x"] for each in chart["points"]) == pytest.approx(2**19, rel=0.1)
+
+
+@pytest.mark.parametrize("cell", ["short text", 0.123456789])
+def test_a_sheet_too_large_for_excel_to_unpack_is_refused(tmp_path, monkeypatch, cell):
+    monkeypatch.setattr(workbook, "MOST_SHEET_BYTES", 20_000)
+    table = Table(tmp_path, pa.table({"n": range(1000), "cell": [cell] * 1000}))
+    with pytest.raises(InvalidParams, match="fewer rows or columns"):
+        table.export("xlsx")
+    assert len(read_xlsx(table.export("xlsx", filter=[{"column": "n", "op": "lt", "value": 50}]))) == 51
+
+
+def test_a_parquet_export_keeps_uuids_at_any_depth(tmp_path):
+    ids = pa.array([uuid.UUID(int=2**128 - 2).bytes, None, uuid.UUID(int=7).bytes], pa.uuid())
+    inner = pa.StructArray.from_arrays([ids, pa.array([True, False, None])], ["UUID", "b"])
+    table = pa.table({"id": ids, "list": pa.ListArray.from_arrays([0, 2, 2, 3], ids), "struct": inner})
+    assert pq.read_table(Table(tmp_path, table).export("parquet")).to_pylist() == table.to_pylist()

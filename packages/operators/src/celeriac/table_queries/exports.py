@@ -37,11 +37,16 @@ def write_csv(selection: Selection, path: Path, *, for_spreadsheets: bool = Fals
 
 def write_parquet(selection: Selection, path: Path) -> None:
     schema = pa.schema([(column.name, column.type) for column in selection.columns])
-    cells = [column.value if column.kind == "float" else column.stored for column in selection.columns]
-    reader = selection.stream(cells)
+    reader = selection.stream([_build_typed_cell(column) for column in selection.columns])
     with pq.ParquetWriter(path, schema) as writer:
         for batch in read_batches(reader):
             writer.write_table(pa.table(batch.columns, schema.names).cast(schema))
+
+
+def _build_typed_cell(column: Column) -> str:
+    if column.kind in ("nested", "other"):  # DuckDB would return a UUID as text, where Arrow needs its 16 bytes.
+        return f"replace_type({column.stored}, NULL::UUID, NULL::BLOB)"
+    return column.value if column.kind == "float" else column.stored
 
 
 def _mark_name(name: str) -> str:

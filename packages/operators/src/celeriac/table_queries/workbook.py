@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import zipfile
 from pathlib import Path
@@ -15,6 +16,8 @@ from .selection import Selection
 MOST_ROWS = 1_048_575  # The header takes one more.
 MOST_COLUMNS = 16_384
 LONGEST_CELL = 32_767
+# Python gives a larger file ZIP64 headers, and Excel then offers to repair the workbook.
+MOST_SHEET_BYTES = 2_000_000_000
 
 _SCHEMAS = "http://schemas.openxmlformats.org"
 _MAIN = f'xmlns="{_SCHEMAS}/spreadsheetml/2006/main"'
@@ -43,7 +46,6 @@ def write_workbook(selection: Selection, path: Path, scratch: Path) -> None:
     selection.restore_dates()
     cells = ", ".join(f"coalesce({_build_cell(column)}, '<c/>')" for column in selection.columns)
     result = selection.run(f"SELECT concat({cells}) FROM ({selection.build_select(['*'])})")
-    # With the size of the sheet known, the archive uses ZIP64 only if it must.
     sheet = scratch / "sheet.xml"
     with sheet.open("wb") as file:
         file.write(_encode(_begin_sheet(selection.columns, rows)))
@@ -51,17 +53,20 @@ def write_workbook(selection: Selection, path: Path, scratch: Path) -> None:
         while batch := result.fetchmany(200):
             file.write(_encode("".join(f'<row r="{at}">{row}</row>' for at, (row,) in enumerate(batch, written + 1))))
             written += len(batch)
+            _require_small_sheet(file.tell())
         file.write(b"</sheetData></worksheet>")
-    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED, compresslevel=2) as book:
+    os.utime(sheet, (0, 0))  # All parts get the earliest date of ZIP, so the same table gives the same bytes.
+    sheet.chmod(0o600)
+    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED, compresslevel=2, strict_timestamps=False) as book:
         for name, content in _build_fixed_parts().items():
-            book.writestr(name, _DECLARATION + content)
+            book.writestr(zipfile.ZipInfo(name), _DECLARATION + content, zipfile.ZIP_DEFLATED)
         book.write(sheet, _SHEET)
 
 
 def _count_within_limits(selection: Selection) -> int:
     def require(count: int, most: int, subject: str, unit: str) -> None:
         if count > most:
-            message = f"{subject} has {count:,} {unit}, and Excel holds {most:,}; download it as CSV or Parquet"
+            message = f"{subject} has {count:,} {unit}, and Excel holds {most:,}; choose CSV or Parquet"
             raise InvalidParams(message, is_excel_limit=True)
 
     require(len(selection.columns), MOST_COLUMNS, "the table", "columns")
@@ -73,10 +78,19 @@ def _count_within_limits(selection: Selection) -> int:
             rf"THEN length(regexp_replace({each.text}, '[\x{{10000}}-\x{{10FFFF}}]', '..', 'g')) END)"
             for each in texts
         )
-        [longest] = selection.run(f"SELECT {lengths} {selection.source}").fetchall()
+        markup = len(_begin_text("text") + _END_TEXT)
+        sizes = ", ".join(f"sum(strlen({each.text}) + {markup})" for each in texts)
+        [(size, *longest)] = selection.run(f"SELECT list_sum([{sizes}]), {lengths} {selection.source}").fetchall()
+        _require_small_sheet(size or 0)
         for column, length in zip(texts, longest, strict=True):
             require(length or 0, LONGEST_CELL, f'a cell of column "{column.name}"', "characters")
     return rows
+
+
+def _require_small_sheet(size: int) -> None:
+    if size > MOST_SHEET_BYTES:
+        advice = "choose CSV or Parquet, or fewer rows or columns"
+        raise InvalidParams(f"the sheet takes over 2 GB, which Excel cannot unpack; {advice}", is_excel_limit=True)
 
 
 def _build_cell(column: Column) -> str:
