@@ -47,15 +47,16 @@ export function RunActions({ run }: { readonly run: RunView }) {
       </>
     )
   const hasFailed = run.state !== 'succeeded'
+  const needsFix = hasFailed && findFirstFailure(run)?.error?.code === 'TASK_INVALID_PARAMS'
   return (
     <>
-      <RunAgainButton runId={run.id} look={hasFailed ? 'main' : 'plain'} />
-      {hasFailed && <FixLink run={run} />}
+      <RunAgainButton runId={run.id} look={hasFailed && !needsFix ? 'main' : 'plain'} />
+      {hasFailed && <FixLink run={run} look={needsFix ? 'main' : 'plain'} />}
     </>
   )
 }
 
-function FixLink({ run }: { readonly run: RunView }) {
+function FixLink({ run, look }: { readonly run: RunView; readonly look: 'main' | 'plain' }) {
   const { t } = useTranslation('runs')
   const failed = findFirstFailure(run)
   if (failed === undefined) return null
@@ -66,7 +67,7 @@ function FixLink({ run }: { readonly run: RunView }) {
     version: run.is_draft === true ? String(run.dag_version) : undefined,
   }
   return (
-    <LinkButton to="/dags/$dag" params={{ dag: run.dag_name }} search={search} icon={Wrench}>
+    <LinkButton to="/dags/$dag" params={{ dag: run.dag_name }} search={search} icon={Wrench} look={look}>
       {t('act.fix')}
     </LinkButton>
   )
