@@ -180,6 +180,17 @@ def test_code_runs_only_on_request_and_a_writer_never(workspace, monkeypatch) ->
     assert misspelt.failure["places"][0]["path"] == ["partition_by", 0]
 
 
+def test_a_preview_refuses_the_paths_that_a_run_would(workspace, tmp_path_factory, monkeypatch) -> None:
+    root = tmp_path_factory.mktemp("exports")
+    monkeypatch.setenv("CELERIAC_WRITE_ROOTS", json.dumps({str(root / "out"): {"dags": ["weekly"]}}))
+    read = read_sorted(workspace)
+    for path in ["scores.xlsx", f"{root}/other/scores.xlsx", f"{root}/out/scores.xls"]:
+        failure = Step(workspace, "write_file", {"path": path}, read).failure
+        assert (failure["is_real"], failure["places"][0]["path"]) == (True, ["path"])
+    assert Step(workspace, "write_file", {"path": f"{root}/out/scores.xlsx"}, read).failure is None
+    assert not (root / "out").exists()
+
+
 def test_a_query_of_a_database_stops_after_the_scanned_rows(workspace) -> None:
     sqlite3.connect(workspace.root / "empty.db").execute("CREATE TABLE t (n)").connection.close()
     endless = "WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c) SELECT n FROM c"

@@ -5,7 +5,9 @@ from __future__ import annotations
 import datetime
 import hashlib
 import os
+import zipfile
 from decimal import Decimal
+from xml.etree import ElementTree
 
 import pyarrow as pa
 import pyarrow.dataset as ds
@@ -68,6 +70,27 @@ def test_values_read_back_the_same(task, read, path, monkeypatch):
     monkeypatch.setattr(batches, "MOST_BATCH_ROWS", 3)
     assert execute(task(path, VALUES))["outputs"]["0"]["rows"] == 4
     assert read(path) == VALUES
+
+
+def test_a_workbook_has_typed_cells_and_the_same_bytes_each_time(task, out):
+    table = {"n": [7, 2**63 - 1], "s": ["=1+1", "007"]}
+    execute(task("Week [1].XLSX", table))
+    with zipfile.ZipFile(out / "Week [1].XLSX") as book:
+        cells = ElementTree.fromstring(book.read("xl/worksheets/sheet1.xml")).findall(".//{*}c")
+    values = ["".join(cell.itertext()) if cell.get("t") == "inlineStr" else int(cell[0].text) for cell in cells]
+    assert values == ["n", "s", 7, "=1+1", str(2**63 - 1), "007"]
+    assert {part.date_time for part in book.infolist()} == {(1980, 1, 1, 0, 0, 0)}
+    first = (out / "Week [1].XLSX").read_bytes()
+    execute(task("Week [1].XLSX", table))
+    with pytest.raises(InvalidParams, match="Excel holds 32,767"):
+        execute(task("Week [1].XLSX", {"s": ["x" * 40_000]}))
+    assert (out / "Week [1].XLSX").read_bytes() == first
+
+
+@pytest.mark.parametrize(("path", "params"), [("a.xlsx.gz", {}), ("a/", {"format": "xlsx"})])
+def test_a_workbook_is_one_plain_file(task, path, params):
+    with pytest.raises(InvalidParams, match="single"):
+        execute(task(path, VALUES, **params))
 
 
 def test_a_lone_missing_value_and_a_table_without_rows_survive_csv(task, read):

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import errno
+import os
+import shutil
+from pathlib import Path
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -17,7 +20,11 @@ from ..data.files.text_rows import FORMULA, require_plain_columns
 from ..data.files.uploading import upload
 from ..data.files.writers import FileFormat, write_folder, write_one_file
 from ..data.permissions import writable
+from ..runtime.compat import scratch_directory
+from ..sql import engine
 from ..storage import uris
+from ..table_queries.selection import Selection
+from ..table_queries.workbook import write_workbook
 from ..tabular.columns import is_text, require
 from ..tabular.reading import FILE_NULL_TOKENS
 
@@ -28,13 +35,12 @@ PERMANENT = (errno.EACCES, errno.EPERM, errno.EROFS, errno.ENAMETOOLONG, errno.E
 def run(ctx: Context) -> None:
     table, keys = ctx.table(0), ctx.params["partition_by"] or []
     target = writable(ctx, ctx.params["path"])
-    is_folder = bool(keys) or ctx.params["path"].endswith("/")
-    form = choose_format(ctx, target, is_folder)
+    is_folder, form = writes_folder(ctx), choose_format(ctx, target)
     require(table.schema.empty_table(), keys)
     stored = pa.schema([field for field in table.schema if field.name not in keys])
     if not stored.names:
         raise ctx.invalid("partition_by", "must leave at least one column for the files")
-    if form.kind != "parquet":
+    if form.kind not in ("parquet", "xlsx"):
         require_plain_columns(stored)
     try:
         check_kind(ctx, target, is_folder)
@@ -42,6 +48,8 @@ def run(ctx: Context) -> None:
         with put_in_place(target, ctx.outputs.attempt_id or ctx.outputs.prefix) as draft:
             if is_folder:
                 ctx.metric("files", write_folder(ctx, draft, form, keys))
+            elif form.kind == "xlsx":
+                write_xlsx(ctx, draft)
             else:
                 write_one_file(ctx, draft, form)
             if form.kind == "csv":
@@ -55,17 +63,41 @@ def run(ctx: Context) -> None:
     ctx.progress(1, 1, f"{table.rows:,} rows in {name_place(target)}")
 
 
+def check_path(ctx: Context) -> None:
+    """Refuses a path that no run could write, without touching it."""
+    choose_format(ctx, writable(ctx, ctx.params["path"], checks_owner=False))
+
+
+def write_xlsx(ctx: Context, uri: str) -> None:
+    with scratch_directory("celeriac-workbook-", os.environ.get("CELERIAC_SCRATCH_DIR")) as scratch:
+        rows, book = Path(scratch, "rows.parquet"), Path(scratch, "book.xlsx")
+        write_one_file(ctx, uris.from_path(rows), FileFormat("parquet"))
+        with engine.connect(files=[str(rows)]) as database, engine.explained("the workbook cannot be written"):
+            write_workbook(Selection(database, [str(rows)], ctx.table(0).schema, {}), book, Path(scratch))
+        with book.open("rb") as source, file_system.open_write(uri) as file:
+            shutil.copyfileobj(source, file, 1 << 20)
+
+
+def writes_folder(ctx: Context) -> bool:
+    return bool(ctx.params["partition_by"] or ctx.params["path"].endswith("/"))
+
+
 def name_place(target: str) -> str:
     return file_system.display(target) if uris.is_s3(target) else str(uris.to_path(target))
 
 
-def choose_format(ctx: Context, target: str, is_folder: bool) -> FileFormat:
+def choose_format(ctx: Context, target: str) -> FileFormat:
+    is_folder = writes_folder(ctx)
     kind, suffix, is_packed = ctx.params["format"], find_suffix(target), target.lower().endswith(".gz")
     if kind == "auto":
-        kind = SUFFIXES.get(suffix) or ("parquet" if is_folder else None)
+        kind = SUFFIXES.get(suffix) or ("parquet" if is_folder else "xlsx" if suffix == ".xlsx" else None)
     if kind is None:
-        raise ctx.invalid("path", "must end in .csv, .tsv, .parquet or .jsonl, or in / for a folder; or set format")
-    if is_packed and (is_folder or kind == "parquet"):
+        raise ctx.invalid(
+            "path", "must end in .csv, .tsv, .parquet, .jsonl or .xlsx, or in / for a folder; or set format"
+        )
+    if kind == "xlsx" and is_folder:
+        raise ctx.invalid("format", "a workbook is a single file, so it cannot be a folder or have partitions")
+    if is_packed and (is_folder or kind in ("parquet", "xlsx")):
         raise ctx.invalid("path", "only a single CSV or JSON lines file can end in .gz")
     return FileFormat(kind, "\t" if suffix == ".tsv" and not is_folder else ",", is_packed)
 
@@ -88,7 +120,7 @@ def warn_of_misread_text(ctx: Context, schema: pa.Schema) -> None:
             if name not in formulas and pc.any(pc.match_substring_regex(cells, FORMULA)).as_py():
                 formulas.add(name)
     if names := ", ".join(f'"{name}"' for name in schema.names if name in formulas):
-        advice = "If people open this file, set format: spreadsheet."
+        advice = "If people open this file, write .xlsx or set format: spreadsheet."
         ctx.warn("formula_text", f"{advice} A spreadsheet would run text in these columns as a formula: {names}.")
     if names := ", ".join(f'"{name}"' for name, survey in surveys.items() if survey.kind != "string"):
         advice = "Read them with types, or write Parquet."

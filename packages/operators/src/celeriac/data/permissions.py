@@ -44,18 +44,23 @@ def name_read_param(ctx: Context) -> str:
     return "path" if "path" in ctx.params and "uri" not in ctx.params else "uri"
 
 
-def writable(ctx: Context, uri: str) -> str:
-    """As `readable`, for a place to write. Celeriac's own data and code are refused even below a listed root."""
+def writable(ctx: Context, uri: str, *, checks_owner: bool = True) -> str:
+    """As `readable`, for a place to write. Celeriac's own data and code are refused even below a listed root.
+
+    A preview belongs to no DAG, so it cannot check whom a root is reserved for.
+    """
     from ..environments.folders import find_root  # Reads need none of that package.
 
     roots = _listed("CELERIAC_WRITE_ROOTS")
     if uris.is_s3(uri):
-        return _writable_key(ctx, uri)
+        return _writable_key(ctx, uri, checks_owner)
     if not uris.is_local(uri):
         raise ctx.invalid("path", "must be an absolute path, a file:// URI or an s3:// URI")
     if not roots:
         advice = "an administrator allows it by listing directories in CELERIAC_WRITE_ROOTS on the workers"
-        raise ctx.invalid("path", f"documents may not write files here; {advice}")
+        raise ctx.invalid(
+            "path", f"documents may not write files here; {advice}. You can also download the table from its run"
+        )
     if relative := [root for root in roots if uris.is_local(root) and not root.startswith(("/", "file:///"))]:
         raise ctx.invalid("path", f"CELERIAC_WRITE_ROOTS must list absolute paths, not {relative[0]}")
     target = _below(ctx, "path", uri, roots, f"a directory listed in CELERIAC_WRITE_ROOTS ({', '.join(roots)})")
@@ -73,7 +78,8 @@ def writable(ctx: Context, uri: str) -> str:
         raise ctx.invalid(
             "path", f"{uri} is among Celeriac's own data or code; to keep a table there, use write_dataset"
         )
-    _require_own_root(ctx, str(path))
+    if checks_owner:
+        _require_own_root(ctx, str(path))
     return target
 
 
@@ -124,7 +130,7 @@ def require_language(ctx: Context, param: str, language: str) -> None:
         )
 
 
-def _writable_key(ctx: Context, uri: str) -> str:
+def _writable_key(ctx: Context, uri: str, checks_owner: bool) -> str:
     target = _below_prefix(ctx, "path", uri, "CELERIAC_WRITE_ROOTS")
     # The receipt is written beside the target, so that place must be allowed too.
     if not any(_is_within(uris.parent(uri), root) for root in _listed("CELERIAC_WRITE_ROOTS") if uris.is_s3(root)):
@@ -132,7 +138,8 @@ def _writable_key(ctx: Context, uri: str) -> str:
     holds_store = _is_within(unquote(ctx.artifact_root or ""), uri)
     if holds_store or any(name.endswith(PRIVATE_SUFFIX) for name in uri.split("/")[3:]):
         raise ctx.invalid("path", f"{uri} holds Celeriac's own data; choose another prefix")
-    _require_own_root(ctx, uri)
+    if checks_owner:
+        _require_own_root(ctx, uri)
     return target
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from ..algorithms.algo_local_sql import check_query
+from ..algorithms.algo_local_write_file import check_path
 from ..artifacts import tables
 from ..artifacts.tables import TableArtifact
 from ..context import Context
@@ -70,11 +71,13 @@ class Step:
         return Context(self._task | {"is_dry_run": True}, self.manifest, self.given)
 
     def check(self, ctx: Context) -> dict[str, Any]:
-        """Checks what can be checked without running the operator: its SQL, and the columns that it names."""
+        """Checks what can be checked without running the operator: its SQL, its path, and the columns that it names."""
         if not registry.is_builtin(ctx.algo_name):
             return NOTHING
         if self._name == "sql":
             check_query(ctx)
+        if self._name == "write_file" and ctx.has_input(0) and not self._settings["is_guessed"]:
+            check_path(ctx)
         for each in [self.given, *(self.given.get("expressions") or ())]:
             if each.get("expression") is not None:
                 parse(each["expression"])

@@ -26,7 +26,7 @@ Append = Callable[[pa.Table], object]
 
 
 class FileFormat(NamedTuple):
-    """`kind` is csv, spreadsheet, parquet or jsonl."""
+    """`kind` is csv, spreadsheet, parquet, jsonl or xlsx."""
 
     kind: str
     delimiter: str = ","
