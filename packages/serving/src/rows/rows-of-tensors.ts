@@ -12,7 +12,7 @@ export interface TensorRows {
 /**
  * The rows that a request's tensors hold: of one `[n, f]` in the order of the signature, whatever it is called, or of one
  * `[n]` or `[n, 1]` per column, and `[n, k]` for a column of lists. The tensor `key` may come beside either form.
- * What is wrong is added to `problems`, and no rows come back.
+ * Faults are added to `problems`, and then no rows are returned.
  */
 export function rowsOfTensors(
   tensors: readonly Tensor[],

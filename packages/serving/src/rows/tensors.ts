@@ -12,7 +12,7 @@ export interface Tensor {
 
 /**
  * Reads the tensors of a request. `binary` is what stands behind the JSON of the body: the tensors that have a
- * `binary_data_size`, one after the other. What is wrong is added to `problems`; such a tensor is left out.
+ * `binary_data_size`, one after the other. A faulty tensor is reported in `problems`, and left out.
  */
 export function readTensors(
   inputs: readonly V2Input[],
