@@ -40,7 +40,16 @@ export interface TrainingChoice {
   /** The decision threshold, as it was typed. Absent or empty: none. */
   readonly threshold?: string
   readonly params: ParamTexts
+  /** The parameters that were typed for other algorithms, by algorithm. */
+  readonly otherParams?: Readonly<Record<string, ParamTexts>>
 }
+
+export const chooseAlgorithm = (choice: TrainingChoice, algorithm: string): TrainingChoice => ({
+  ...choice,
+  algorithm,
+  params: algorithm === choice.algorithm ? choice.params : (choice.otherParams?.[algorithm] ?? {}),
+  otherParams: { ...choice.otherParams, [choice.algorithm]: choice.params },
+})
 
 export const isSupervised = ({ params }: AlgorithmManifest): boolean => 'y_col' in params.properties
 
@@ -83,9 +92,13 @@ export function chosenFeatures(
   columns: readonly Column[],
   supervised: boolean,
 ): readonly string[] {
-  if (features !== null && holdOut?.by !== 'group_col') return features
-  const names = features ?? usualFeatures(columns, supervised ? target : null, supervised)
-  return names.filter((name) => name !== holdOut?.column)
+  const label = supervised ? target : null
+  const present = new Set(columns.map(({ name }) => name))
+  const picked = features?.filter((name) => present.has(name)) ?? []
+  // A selection that shares no column with the data set was made for another kind of table.
+  if (features === null || (features.length > 0 && picked.length === 0))
+    return usualFeatures(columns, label, supervised).filter((name) => name !== holdOut?.column)
+  return picked.filter((name) => name !== label && !(holdOut?.by === 'group_col' && name === holdOut.column))
 }
 
 export function trainBody(

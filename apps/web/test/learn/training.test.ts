@@ -2,7 +2,7 @@ import type { DatasetView } from '@celeriac/contracts/http'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { expect, it } from 'vitest'
 import { findRoundedParams } from '../../src/learn/params.ts'
-import { trainBody, type TrainingChoice } from '../../src/learn/training.ts'
+import { chooseAlgorithm, trainBody, type TrainingChoice } from '../../src/learn/training.ts'
 
 const column = (name: string, type: DatasetView['columns'][number]['type'], nulls = 0) => ({
   name,
@@ -108,4 +108,17 @@ it('refuses a parameter with an integer that would be rounded', () => {
     ['extra', 'needsQuotes', long],
   ])
   expect(findRoundedParams(seeded, { seed: '9007199254740991', extra: `{"id": "${long}"}` }).size).toBe(0)
+})
+
+it('keeps the chosen features, and the parameters of each algorithm, when the algorithm changes', () => {
+  const other = chooseAlgorithm({ ...choice, features: ['age'], params: { depth: '5' } }, 'forest')
+  expect(trainBody(other, dataset, trees)).toMatchObject({ algorithm: 'forest', features: ['age'] })
+  expect(other.params).toEqual({})
+  expect(chooseAlgorithm(other, 'trees').params).toEqual({ depth: '5' })
+})
+
+it('drops from the chosen features only a new target, and the columns that the data set lacks', () => {
+  const picked = { ...choice, features: ['age', 'city', 'gone'], target: 'city' }
+  expect(trainBody(picked, dataset, trees).features).toEqual(['age'])
+  expect(trainBody({ ...picked, features: ['gone'] }, dataset, trees).features).toEqual(['age', 'left'])
 })

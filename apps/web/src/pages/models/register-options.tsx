@@ -71,7 +71,8 @@ export function SampleOptions(props: OptionsProps) {
   const { options, change, faults } = props
   const id = options.sample === '' ? null : Number(options.sample)
   const { data: dataset } = useDataset(id)
-  const choose = (sample: number | ''): void => change({ sample: String(sample), expect: '', tolerance: '' })
+  const choose = (sample: number | ''): void =>
+    change({ sample: String(sample), ...(sample === '' && { expect: '', tolerance: '' }) })
   const upload = useChange((file: File) => api.uploadDataset(file, { name: nameOfFile(file) }), 'datasets')
   const send = (file: File | null | undefined): void => {
     if (file) upload.mutate(file, { onSuccess: (made) => choose(made.id) })

@@ -23,14 +23,18 @@ export interface WayProps {
   readonly version: number | null
 }
 
-export function OneRow({ model, version }: WayProps) {
+interface OneRowProps extends WayProps {
+  readonly texts: Readonly<Record<string, string>>
+  readonly setTexts: (texts: OneRowProps['texts']) => void
+}
+
+export function OneRow({ model, version, texts, setTexts }: OneRowProps) {
   const { t } = useTranslation('models')
   const inputs = inputsOf(model)
   const { data: samples = [] } = useSampleRows(model)
   const { data: drift } = useRead(requests.getModelDrift(model.name, model.version))
   const trained = new Map(drift?.inputs?.map(({ name, categories }) => [name, categories]))
   const [place, setPlace] = useState(0)
-  const [texts, setTexts] = useState<Readonly<Record<string, string>>>({})
   const [isTried, setTried] = useState(false)
   const [explain, setExplain] = useState(false)
   const ask = useChange(askModel)

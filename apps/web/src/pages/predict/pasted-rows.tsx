@@ -22,13 +22,17 @@ import styles from './predict.module.css'
 const mostRows = 1_000
 const mostFaults = 8
 
-export function PastedRows({ model, version }: WayProps) {
+interface PastedRowsProps extends WayProps {
+  readonly text: string
+  readonly setText: (text: string) => void
+}
+
+export function PastedRows({ model, version, text, setText }: PastedRowsProps) {
   const { t } = useTranslation('models')
   const { duration } = useFormats()
   const inputs = inputsOf(model)
   const columns = inputs.map(({ name }) => name)
   const { data: samples = [] } = useSampleRows(model)
-  const [text, setText] = useState('')
   const read = readPastedRows(text, inputs)
   const [explain, setExplain] = useState(false)
   const ask = useChange(askModel)

@@ -1,3 +1,4 @@
+import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages, useRead } from '../../api/queries.ts'
@@ -23,6 +24,9 @@ export function PredictPage() {
   const [given] = useSearchState<string>('model', '')
   const [version, setVersion] = useSearchState<string>('version', '')
   const [way, setWay] = useSearchState<'row' | 'rows' | 'data'>('way', 'row')
+  // The page keeps the typed rows, so that they can be tried on another version.
+  const [texts, setTexts] = useState<Readonly<Record<string, string>>>({})
+  const [text, setText] = useState('')
   const name = given === '' ? lines[0]?.name : given
   const line = lines.find((each) => each.name === name)
   const served = version === '' ? line?.serving?.version : Number(version)
@@ -78,12 +82,12 @@ export function PredictPage() {
                     {
                       id: 'row',
                       title: t('predict.oneRow'),
-                      content: () => <OneRow model={loaded} version={pinned} />,
+                      content: () => <OneRow model={loaded} version={pinned} {...{ texts, setTexts }} />,
                     },
                     {
                       id: 'rows',
                       title: t('predict.pasted'),
-                      content: () => <PastedRows model={loaded} version={pinned} />,
+                      content: () => <PastedRows model={loaded} version={pinned} {...{ text, setText }} />,
                     },
                     {
                       id: 'data',

@@ -29,8 +29,9 @@ export function WholeDataset({ model, version }: WayProps) {
   const { t: common } = useTranslation()
   const [taskId, setTaskId] = useSearchState<string>('task', '')
   const [id, setId] = useState<number | null>(null)
-  const [keep, setKeep] = useState<readonly string[] | null>(null)
+  const [picked, setKeep] = useState<readonly string[] | null>(null)
   const { data: dataset } = useDataset(id)
+  const keep = picked?.filter((name) => dataset?.columns.some((column) => column.name === name)) ?? null
   const [explain, setExplain] = useState(false)
   const task = useTask(taskId === '' ? null : taskId)
   const maySubmit = useMay('editor')
@@ -65,7 +66,6 @@ export function WholeDataset({ model, version }: WayProps) {
           fault={faults.at('dataset')}
           onChange={(next) => {
             setId(next)
-            setKeep(null)
             submit.reset()
           }}
         />
@@ -82,7 +82,7 @@ export function WholeDataset({ model, version }: WayProps) {
           <Button
             look="main"
             icon={Sparkles}
-            isDisabled={id === null || submit.isPending}
+            isDisabled={dataset === undefined || submit.isPending}
             whyNot={maySubmit ? null : common('needsRole', { role: 'editor' })}
             onPress={start}
           >

@@ -2,7 +2,13 @@ import { useTranslation } from 'react-i18next'
 import { isOnSpark } from '../../api/algorithm-names.ts'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
 import { ParamsFields } from '../../learn/params-fields.tsx'
-import { chosenFeatures, isSupervised, preparations, usualPreparations } from '../../learn/training.ts'
+import {
+  chooseAlgorithm,
+  chosenFeatures,
+  isSupervised,
+  preparations,
+  usualPreparations,
+} from '../../learn/training.ts'
 import { Checkbox, Select } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
 import type { ColumnsPartProps } from './target-card.tsx'
@@ -32,7 +38,7 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
           label: nameOf(trainer),
           detail: t(isSupervised(trainer) ? 'train.predicts' : 'train.groups'),
         }))}
-        onChange={(algorithm) => change({ algorithm, features: null, params: {} })}
+        onChange={(algorithm) => change(chooseAlgorithm(choice, algorithm))}
       />
       <div role="group" aria-label={t('train.prepare')} className={styles['checks']}>
         <Checkbox

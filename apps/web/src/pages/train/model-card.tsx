@@ -102,8 +102,9 @@ function HoldOutChoice({ choice, change, faults, dataset }: PartProps) {
   const ways = (['group_col', 'time_col', 'remainder'] as const).filter((by) => candidates[by].length > 0)
   const choose = (by: (typeof ways)[number] | 'random'): void => {
     if (by === 'random') return change({ holdOut: null })
+    const same = candidates[by].find(({ name }) => by === holdOut?.by && name === holdOut.column)
     const date = candidates[by].find(({ type }) => by === 'time_col' && type.startsWith('date'))
-    change({ holdOut: { by, column: (date ?? candidates[by][0])?.name ?? '' } })
+    change({ holdOut: { by, column: (same ?? date ?? candidates[by][0])?.name ?? '' } })
   }
   return (
     <div className={styles['two']}>

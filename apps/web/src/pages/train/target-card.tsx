@@ -38,7 +38,7 @@ export function TargetCard({ choice, change, faults, dataset: { columns }, manif
             label: name,
             detail: data(`type.${type}`),
           }))}
-          onChange={(next) => change({ target: next, features: null })}
+          onChange={(next) => change({ target: next })}
         />
       ) : (
         <p className="muted">{t('train.clusters')}</p>

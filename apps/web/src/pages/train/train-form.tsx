@@ -75,7 +75,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
     // What the server said was about the request before.
     if (train.isError) train.reset()
   }
-  const chosen = dataset === undefined ? choice : withoutStaleTarget(choice, dataset)
+  const chosen = dataset === undefined ? choice : withoutStaleColumns(choice, dataset)
   const lacksTarget = manifest !== undefined && isSupervised(manifest) && chosen.target === null
   const isReady =
     !lacksTarget &&
@@ -107,7 +107,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
           value={id}
           fault={faults.at('dataset')}
           onChange={(next) => {
-            change({ target: null, features: null, prepare: 'auto', holdOut: null })
+            if (train.isError) train.reset()
             onDataset(next)
           }}
         />
@@ -137,8 +137,13 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
   )
 }
 
-/** A target that the data set does not have belongs to the one before. */
-function withoutStaleTarget(choice: TrainingChoice, dataset: DatasetView): TrainingChoice {
-  const has = dataset.columns.some(({ name }) => name === choice.target)
-  return { ...choice, target: has ? choice.target : null }
+/** A column that the data set does not have belongs to the one before. */
+function withoutStaleColumns(choice: TrainingChoice, dataset: DatasetView): TrainingChoice {
+  const has = (column: string | null | undefined): boolean =>
+    dataset.columns.some(({ name }) => name === column)
+  return {
+    ...choice,
+    ...(!has(choice.target) && { target: null }),
+    ...(!has(choice.holdOut?.column) && { holdOut: null }),
+  }
 }
