@@ -1,6 +1,7 @@
 import { isEndTaskState, type TaskStageView, type TaskView } from '@celeriac/contracts/http'
 import type { Io } from '../io.ts'
 import { algorithmColumn } from './algorithm-name.ts'
+import { baselineSentence } from './baseline-sentence.ts'
 import { cellText } from './cell-text.ts'
 import { oneLine } from './legible.ts'
 import { warningLine } from './run-table.ts'
@@ -38,6 +39,8 @@ export function* endLines({ result, error }: TaskView, io: Io): Generator<string
   if (result === null) return
   if (result.model !== null) yield `model ${result.model.name} v${result.model.version}`
   for (const [name, value] of Object.entries(result.metrics)) yield `${name} = ${cellText(value)}`
+  const sentence = baselineSentence(result.metrics)
+  if (sentence !== null) yield sentence
   for (const warning of result.warnings ?? []) yield warningLine(warning.operator_id, warning, io)
   if (result.value !== null) yield `value ${oneLine(cellText(result.value))}`
 }

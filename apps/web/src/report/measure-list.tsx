@@ -1,6 +1,7 @@
 import { measuredLabel } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import { useFormats } from '../ui/format.tsx'
+import { BaselineVerdict } from './baseline-verdict.tsx'
 import styles from './report.module.css'
 import { isKnownMeasure, measuresOf } from './measures.ts'
 import { PositiveLabel } from './positive-label.tsx'
@@ -12,9 +13,10 @@ interface MeasuresProps {
   readonly metrics: Readonly<Record<string, unknown>>
   /** The positive label, if the metrics have one. */
   readonly positive: unknown
+  readonly baselineLabel?: unknown
 }
 
-export function Measures({ metrics, positive }: MeasuresProps) {
+export function Measures({ metrics, positive, baselineLabel }: MeasuresProps) {
   const { t } = useTranslation('models')
   const { number } = useFormats()
   const all = measuresOf(metrics)
@@ -38,6 +40,7 @@ export function Measures({ metrics, positive }: MeasuresProps) {
   const rest = all.slice(shown)
   return (
     <>
+      <BaselineVerdict metrics={metrics} label={baselineLabel} />
       {list(all.slice(0, shown))}
       {rest.length > 0 && (
         <details className={styles['more']}>

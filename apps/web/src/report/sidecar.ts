@@ -54,6 +54,7 @@ export interface Sidecar {
   readonly columns?: readonly ColumnProfile[]
   readonly metrics?: Readonly<Record<string, number>>
   readonly positive?: unknown
+  readonly baseline_label?: string
   readonly charts?: readonly ReportChart[]
   readonly algorithm?: string
   readonly library?: string

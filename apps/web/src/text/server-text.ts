@@ -41,9 +41,12 @@ export function readRowWiseAdvice(
   return operator === undefined || finding === undefined ? null : { operator, finding }
 }
 
-export function warningText(warning: Said, titleOf = (id: string): string => id): string {
+export function warningText(
+  warning: Said & { readonly columns?: readonly string[] },
+  titleOf = (id: string): string => id,
+): string {
   const advice = readRowWiseAdvice(warning.message)
-  if (advice === null) return translated('warning', warning)
+  if (advice === null) return translated('warning', warning, { columns: warning.columns?.join(', ') ?? '…' })
   const columns = /^makes (.+), and a served model/.exec(advice.finding)?.[1]
   const finding = columns === undefined ? advice.finding : i18next.t('canvas:rowWise.makes', { columns })
   return i18next.t('canvas:rowWise.advice', { name: titleOf(advice.operator), finding })

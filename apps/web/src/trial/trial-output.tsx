@@ -7,6 +7,7 @@ import { show } from '../canvas/navigate.ts'
 import { useTitles } from '../canvas/titles.ts'
 import type { Operator } from '../document/document.ts'
 import { OperatorStatus } from '../graph/operator-status.tsx'
+import { RowAccount } from '../report/row-account.tsx'
 import { Failure } from '../run/failure.tsx'
 import { LogView } from '../run/log/log-view.tsx'
 import { valueText } from '../run/parameters.ts'
@@ -48,6 +49,7 @@ export function TrialOutput({ dag, operator }: TrialOutputProps) {
           <RowWiseFix message={warning.message} />
         </Fragment>
       ))}
+      <RowAccount metrics={task.metrics} />
       {task.skipped !== null && <Note>{task.skipped}</Note>}
       {task.state === 'upstream_failed' && <Failures />}
       {task.returned !== null && <Facts facts={[[t('trial.returned'), valueText(task.returned.value)]]} />}

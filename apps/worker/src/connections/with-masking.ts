@@ -71,7 +71,13 @@ function maskOutcome(outcome: AttemptOutcome, maskText: Mask, maskData: Mask): A
   }
   const { warnings, skipped } = outcome.result
   const texts = {
-    ...(warnings && { warnings: warnings.map((each) => ({ ...each, message: maskText(each.message) })) }),
+    ...(warnings && {
+      warnings: warnings.map((each) => ({
+        ...each,
+        message: maskText(each.message),
+        ...(each.columns && { columns: each.columns.map((name) => maskText(name)) }),
+      })),
+    }),
     ...(skipped !== undefined && { skipped: maskText(skipped) }),
   }
   return { ...outcome, result: maskValues({ ...outcome.result, ...texts }, maskData) }

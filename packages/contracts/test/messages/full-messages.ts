@@ -156,7 +156,7 @@ export const writtenInFull = {
         2: { type: 'Object', uri: 'file:///p' },
       },
       reuse,
-      warnings: [{ code: 'leakage', message: 'm' }],
+      warnings: [{ code: 'leakage', message: 'm', columns: ['c'] }],
       values: { shops: ['a'], share: 1 },
       values_form: { '.share': 'float' },
       model_days: { name: 'm', days: [{ ...labelledDay, held_out: 1, worse: false, metrics: { rmse: 2 } }] },

@@ -3,7 +3,7 @@ const worse = /(^|_)(loss|brier|mae|mse|rmse|mape|error|inertia|seconds|davies_b
 
 /** Whether more of a metric is better. Returns null if it says nothing about quality, such as a number of rows. */
 export const isMoreBetter = (metric: string): boolean | null =>
-  better.test(metric) ? true : worse.test(metric) ? false : null
+  metric.startsWith('baseline_') ? null : better.test(metric) ? true : worse.test(metric) ? false : null
 
 /** Orders metrics: first those on unseen rows, then those on training rows, then times, then all others. */
 export const metricRank = (metric: string): number =>

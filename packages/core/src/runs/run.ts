@@ -68,7 +68,11 @@ export interface TaskResult {
   /** Parameters that were dropped, renamed or rewritten for the installed libraries. */
   readonly compat: readonly JsonObject[]
   /** Reasons to doubt the result, such as leakage into an evaluation. */
-  readonly warnings?: readonly { readonly code: string; readonly message: string }[]
+  readonly warnings?: readonly {
+    readonly code: string
+    readonly message: string
+    readonly columns?: readonly string[]
+  }[]
   /** Present when the operator deployed a model: registered in the same transaction as the success. */
   readonly deployment?: JsonObject
   /** Present when the operator wrote a data set. A trigger registers it in the same transaction as the success. */

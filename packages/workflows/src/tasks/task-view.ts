@@ -88,10 +88,11 @@ async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultV
     }))
   })
   const warnings = run.plan.operators.flatMap(({ id, ordinal }) =>
-    (run.tasks[ordinal]?.result?.warnings ?? []).map(({ code, message }) => ({
+    (run.tasks[ordinal]?.result?.warnings ?? []).map(({ code, message, columns }) => ({
       operator_id: id,
       code,
       message,
+      ...(columns && { columns }),
     })),
   )
   return {

@@ -8,6 +8,7 @@ import { useSearchState } from '../../app/search.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { Failure } from '../../run/failure.tsx'
 import { Measures } from '../../report/measure-list.tsx'
+import { RowAccount } from '../../report/row-account.tsx'
 import { endOf, isFinalOperator, needsWorker } from '../../run/run-changes.ts'
 import { OperatorTracking } from '../../run/tracking/operator-tracking.tsx'
 import { Warnings } from '../../run/warnings.tsx'
@@ -57,6 +58,7 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
         </Note>
       )}
       <Warnings warnings={operator.warnings} />
+      <RowAccount metrics={metrics} />
       {skipped !== null && <p>{skipped}</p>}
       {operator.dry_run?.params != null && (
         <Facts
@@ -97,7 +99,11 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
         ]}
       />
       {Object.keys(metrics).length > 0 && (
-        <Measures positive={operator.values?.['positive_label']} metrics={metrics} />
+        <Measures
+          positive={operator.values?.['positive_label']}
+          metrics={metrics}
+          baselineLabel={operator.values?.['baseline_label']}
+        />
       )}
       <OperatorTracking key={`${run.id}/${operator.id}`} run={run.id} operator={operator} />
       <OperatorValues run={run} operator={operator} />

@@ -52,7 +52,7 @@ function ReportOutput({ sidecar }: { readonly sidecar: Sidecar }) {
   if (charts.length === 0 && Object.keys(metrics).length === 0) return <Plain value={sidecar} />
   return (
     <Stack>
-      <Measures positive={sidecar.positive} metrics={metrics} />
+      <Measures positive={sidecar.positive} metrics={metrics} baselineLabel={sidecar.baseline_label} />
       <ReportCharts charts={charts} />
     </Stack>
   )
