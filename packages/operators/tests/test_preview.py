@@ -10,6 +10,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
+from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import OperatorError
 from celeriac.preview import sample
 from celeriac.runner.operator_task import execute
@@ -106,6 +107,18 @@ def test_a_sample_has_the_rare_values_so_one_hot_is_exact_and_a_sorted_file_trai
     assert (
         Step(workspace, "model_gbdt", {"y_col": "y", "x_cols": ["id"], "n_estimators": 9_000}, encoded).failure is None
     )
+
+
+@pytest.mark.parametrize("how", ["left", "right", "full", "anti"])
+def test_a_join_shows_no_gap_that_comes_from_sampling(workspace, how) -> None:
+    left = read_sorted(workspace)
+    lookup = workspace.dataset("8", "\n".join(["id,seats", *(f"{n},4" for n in range(0, 2_000, 2))]), format="csv")
+    for rows in (100, 1_000):
+        right = Step(workspace, "read_file", {"data_id": lookup}, rows=rows)
+        joined = Step(workspace, "join", {"keys": ["id"], "how": how}, left, right)
+        shown = TableArtifact(joined.out["uri"]).read().to_pylist()
+        assert all(row["town"] and (row.get("seats") is None) == row["id"] % 2 for row in shown)
+        assert any(row["id"] % 2 for row in shown) == (rows == 1_000 and how != "right")
 
 
 def test_a_missing_cell_of_the_sample_fails_a_run_too_but_a_gap_of_a_join_may_not(workspace) -> None:

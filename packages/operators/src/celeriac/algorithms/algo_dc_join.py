@@ -6,6 +6,7 @@ import functools
 import operator
 
 from ..context import Context
+from ..preparing.join_matches import warn_of_no_match
 from ..spark.columns import shape
 from ..spark.lazy import F
 from ..spark.tables import read_table, write_table
@@ -28,6 +29,10 @@ def run(ctx: Context) -> None:
     if how not in ("semi", "anti"):
         added = (name for name in theirs if name not in keys.values())
         columns += [F.col(theirs[name]).alias(name + ctx.params["suffix"] if name in ours else name) for name in added]
-    ctx.metric("rows", write_table(ctx, 0, joined.select(*columns)).rows)
+    rows = write_table(ctx, 0, joined.select(*columns)).rows
+    # Counting matches would take another pass, but an empty inner join has none.
+    if how == "inner" and not rows and ctx.table(0).rows and ctx.table(1).rows:
+        warn_of_no_match(ctx, "Check that both tables write the keys alike.")
+    ctx.metric("rows", rows)
     ctx.metric("left_rows", ctx.table(0).rows)
     ctx.metric("right_rows", ctx.table(1).rows)

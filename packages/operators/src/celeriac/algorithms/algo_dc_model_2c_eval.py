@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from ..context import Context
+from ..evaluation.baseline import compare_binary, judge
 from ..spark.columns import column, shape
 from ..spark.lazy import F
 from ..spark.ml.binary_report import binary_report
@@ -27,7 +28,8 @@ if TYPE_CHECKING:
 
 
 def run(ctx: Context) -> None:
-    params, source, frame = ctx.params, ctx.table(0), read_evaluated(ctx)
+    frame = read_evaluated(ctx)
+    params, source = ctx.params, ctx.table(0)
     labels = distinct_labels(frame, params["y_col"], source=source)
     positive = positive_label(ctx, np.array(labels, dtype=object), source.sidecar)
     scores = params["score_col"] or score_column(shape(frame), source.sidecar, positive)
@@ -50,6 +52,7 @@ def run(ctx: Context) -> None:
     with_shares = {key: each | {"positive_share": each["positives"] / each["rows"]} for key, each in measured.items()}
     charts += group_charts(ctx, groups, with_shares, ["positive_share", *GROUP_MEASURES])
     metrics = measured[WHOLE] | ({} if threshold is None else {"threshold": threshold})
+    metrics |= judge(ctx, compare_binary(metrics, *charts[0]["labels"]), source.rows)
     write_report(ctx, metrics, charts, positive=positive, **threshold_fact(source.sidecar))
 
 

@@ -9,6 +9,7 @@ from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..context import Context
 from ..errors import InvalidInput
 from ..learning.training import FLOAT32_MAX
+from ..learning.verdicts import warn_of_missing_features
 from ..runtime.compat import zip
 from ..serving.model_preparation import Plan, Preparation
 from ..serving.table_scoring import CLUSTER_COLUMN, score, with_answers
@@ -37,6 +38,7 @@ def run(ctx: Context) -> None:
     scored, facts = plan_scores(ctx, model, read_table(ctx), preparation.features, extras, kept)
     with executor_errors():
         rows = write_table(ctx, 0, scored, facts=facts | prepared_fact(extras)).rows
+    warn_of_missing_features(ctx, preparation.features.inputs, model.sidecar)
     ctx.metric("rows", rows)
     if rows < ctx.table(0).rows:
         report_dropped(ctx, ctx.table(0).rows - rows)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ..context import Context
+from ..evaluation.baseline import compare_regression, judge
 from ..learning.training import SQUARE_MAX, target_values
 from ..spark.columns import shape
 from ..spark.lazy import F
@@ -25,4 +26,5 @@ def run(ctx: Context) -> None:
     measured, whole = error_measures(scored), scored.where(F.col("key") == WHOLE)
     median = weighted_median(whole.selectExpr("abs(truth - prediction) AS value", "weight"))
     charts = [*regression_charts(whole, ctx.params["bins"]), *group_charts(ctx, groups, measured, GROUP_MEASURES)]
-    write_report(ctx, measured[WHOLE] | {"median_ae": median}, charts)
+    metrics = measured[WHOLE] | {"median_ae": median}
+    write_report(ctx, metrics | judge(ctx, compare_regression(metrics), ctx.table(0).rows), charts)

@@ -8,7 +8,7 @@ import pyarrow as pa
 from ..artifacts import reports
 from ..context import Context
 from ..errors import did_you_mean
-from ..learning.training import match_label, require_two_classes
+from ..learning.training import choose_positive, match_label, require_two_classes
 from ..preparing.fitting import fit_or_apply
 from ..preparing.preparation import chosen_columns, label_column, suffix_of, with_progress
 from ..tabular.columns import is_numeric, is_text, labels
@@ -29,7 +29,7 @@ def fit(ctx: Context, table: pa.Table) -> Binning:
     y, wanted = labels(table, label_column(ctx, table)), ctx.params["pre_value"]
     classes = np.unique(y).tolist()
     require_two_classes(ctx, classes)
-    positive = classes[1] if wanted is None else match_label(classes, wanted, "pre_value", ctx)
+    positive = choose_positive(ctx, classes, y) if wanted is None else match_label(classes, wanted, "pre_value", ctx)
     names = chosen_columns(ctx, table, lambda kind: is_numeric(kind) or is_text(kind), "numeric or text")
     for name in ctx.params["edges"] or {}:
         if name not in names:

@@ -17,7 +17,7 @@ def run(ctx: Context) -> None:
         else:
             print(f"{name} is not defined on every fold; fewer folds may help")
     facts = {"algorithm": trainer.name, "evaluated": ctx.table(0).uri, "positive": trial.outcomes[0].positive}
-    ctx.write_report(0, summary, [trial.chart()], **facts)
+    ctx.write_report(0, summary | trial.judge(ctx), [trial.chart()], **facts)
     steps = total_steps(ctx, 1)
     ctx.progress(steps, steps, "measured")
 

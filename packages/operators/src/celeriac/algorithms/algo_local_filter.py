@@ -38,6 +38,7 @@ def run(ctx: Context) -> None:
     ctx.metric("rows", keep.true_count)
     ctx.progress(2, 2, "written")
     ctx.metric("rows_dropped", source.rows - keep.true_count)
+    ctx.metric("dropped_for_missing", sum(chunk.null_count for chunk in chunks))
 
 
 def read_deciding(ctx: Context) -> Iterable[pa.Table]:
@@ -74,7 +75,8 @@ def is_met(ctx: Context, table: pa.Table, name: str, op: str, value: Any) -> pa.
         return is_listed if op == "in" else pc.invert(is_listed)
     column = decoded(table.column(name))
     if op in ("missing", "present"):
-        return column.is_null() if op == "missing" else column.is_valid()
+        # As with every other condition, null marks the rows that are dropped for a missing value.
+        return column.is_null() if op == "missing" else pc.true_unless_null(column)
     if op in TEXT_TESTS and not is_text(column.type):
         raise ctx.invalid("conditions", f'column "{name}" is {logical_type(column.type)}; {op} needs text')
     other = operand(ctx, pa.field(name, column.type), value)

@@ -2,24 +2,15 @@
 
 from __future__ import annotations
 
-import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..context import Context
 from ..errors import InvalidInput
+from ..preparing.join_matches import account_for_rows, matched_rows
 from ..preparing.preparation import family, in_one_type, key_column, write_rows
 from ..runtime.compat import zip
 from ..tabular.columns import require, with_column
-
-JOINS = {
-    "inner": "inner",
-    "left": "left outer",
-    "right": "right outer",
-    "full": "full outer",
-    "semi": "left semi",
-    "anti": "left anti",
-}
 
 
 def run(ctx: Context) -> None:
@@ -28,6 +19,8 @@ def run(ctx: Context) -> None:
     keys = paired_keys(ctx, left, right)
     values = {a: in_one_type(a, [key_column(left, a), key_column(right, b)]) for a, b in keys.items()}
     rows = matched_rows(list(values.values()), how)
+    account_for_rows(ctx, list(values.values()), rows)
+    rows = rows.slice(0, ctx.row_limit)
     out, adds_columns = left.take(rows["left"]), how not in ("semi", "anti")
     if how in ("right", "full"):
         for name, (ours, theirs) in values.items():
@@ -36,24 +29,9 @@ def run(ctx: Context) -> None:
         for name in right.drop_columns(list(keys.values())).column_names:
             renamed = name + ctx.params["suffix"] if name in left.column_names else name
             out = out.append_column(renamed, right.column(name).take(rows["right"]))
-    if repeated := pc.count(rows["left"]).as_py() - pc.count_distinct(rows["left"]).as_py():
-        print(f"{repeated} rows repeat a left row, because its key is on several rows of the right table")
     write_rows(ctx, out, keeps_transforms=not adds_columns)
     ctx.metric("left_rows", left.num_rows)
     ctx.metric("right_rows", right.num_rows)
-
-
-def matched_rows(keys: list[list[pa.ChunkedArray]], how: str) -> pa.Table:
-    """The numbers of the rows that belong together. Only keys are joined, so the other columns are copied once."""
-    names = [f"key{index}" for index in range(len(keys))]
-
-    def side(index: int, name: str) -> pa.Table:
-        # Arrow's hash tells -0.0 from 0.0.
-        own = [pc.add(pair[index], 0.0) if pa.types.is_floating(pair[index].type) else pair[index] for pair in keys]
-        return pa.table([*own, np.arange(len(own[0]))], names=[*names, name])
-
-    rows = side(0, "left").join(side(1, "right"), names, join_type=JOINS[how], use_threads=False).drop_columns(names)
-    return rows.sort_by([(name, "ascending") for name in rows.column_names])
 
 
 def paired_keys(ctx: Context, left: pa.Table, right: pa.Table) -> dict[str, str]:

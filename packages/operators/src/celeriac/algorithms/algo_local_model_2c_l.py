@@ -26,7 +26,7 @@ from ..sklearn_compat.records import Mapping
 from .algo_local_model_mc_l import train_classes
 
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
-OWN = ("x_cols", "y_col", "pre_value", "weight_col")
+OWN = ("x_cols", "y_col", "pre_value", "rare_positive", "weight_col")
 
 
 def run(ctx: Context) -> None:

@@ -10,7 +10,7 @@ import pyarrow as pa
 from ..context import Context
 from ..errors import InvalidInput
 from ..learning.training import guessed_task
-from ..preparing.labelled_rows import leave_out_unlabelled
+from ..preparing.labelled_rows import leave_out_unlabelled, settle_label
 from ..tabular.columns import labels, require
 from . import algo_local_model_2c_eval, algo_local_model_mc_eval, algo_local_regression_eval
 
@@ -22,6 +22,7 @@ EVALUATIONS = {
 
 
 def run(ctx: Context) -> None:
+    settle_label(ctx)
     task = task_of(ctx, leave_out_unlabelled(ctx).read)
     print(f"evaluating a {task.replace('_', ' ')}")
     EVALUATIONS[task](ctx)

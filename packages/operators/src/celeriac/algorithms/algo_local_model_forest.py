@@ -16,7 +16,7 @@ from ..learning.training import TrainingSet, label_facts, label_weights, model_f
 from ..learning.watched_fit import watched_fit
 from ..runtime.processors import usable_jobs
 
-OWN = ("x_cols", "y_col", "pre_value", "weight_col", "task")
+OWN = ("x_cols", "y_col", "pre_value", "rare_positive", "weight_col", "task")
 CLASS_CRITERIA = ("gini", "entropy")
 CHUNK_S = 0.1  # trees are grown in chunks that take at least this, so that the checks around each cost little
 

@@ -17,7 +17,7 @@ from ..learning.training import TrainingSet, label_facts, model_facts, require_f
 from ..learning.watched_fit import watched_fit
 from ..sklearn_compat import map_gbdt, parse_version
 
-OWN = ("x_cols", "y_col", "pre_value", "weight_col", "task")
+OWN = ("x_cols", "y_col", "pre_value", "rare_positive", "weight_col", "task")
 CLASS_LOSSES = (None, "log_loss", "deviance", "exponential")
 
 Model = Union[GradientBoostingClassifier, GradientBoostingRegressor]

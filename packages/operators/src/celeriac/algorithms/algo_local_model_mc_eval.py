@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from ..context import Context
 from ..errors import InvalidInput
+from ..evaluation.baseline import compare_classes, judge
 from ..evaluation.group_metrics import group_table
 from ..evaluation.multiclass_metrics import against_rest, charts, confusion, measure
 from ..learning.training import MAX_CLASSES, row_weights
@@ -40,6 +41,7 @@ def run(ctx: Context) -> None:
     scored = read_scored(ctx, table, source.sidecar)
     cells = scored.cells()
     metrics = measure(cells, scored.truth, scored.probabilities, scored.weights)
+    metrics |= judge(ctx, compare_classes(metrics, cells, scored.names), table.num_rows)
     areas = None
     if scored.probabilities is not None:
         areas = against_rest(scored.truth, scored.probabilities, scored.weights)

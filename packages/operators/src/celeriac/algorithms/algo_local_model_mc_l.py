@@ -29,7 +29,7 @@ from ..sklearn_compat import map_logistic, parse_version
 from ..sklearn_compat.records import Mapping
 
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
-OWN = ("x_cols", "y_col", "pre_value", "weight_col", "scheme")
+OWN = ("x_cols", "y_col", "pre_value", "rare_positive", "weight_col", "scheme")
 OF_TWO_CLASSES = {"multi_class": None, "dual": False, "intercept_scaling": 1.0}  # what map_logistic takes as well
 
 Model = Union[LogisticRegression, OneVsRestClassifier]

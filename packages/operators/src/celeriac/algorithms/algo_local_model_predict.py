@@ -13,6 +13,7 @@ from ..artifacts.partial_reads import READ_ROWS
 from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
+from ..learning.verdicts import warn_of_missing_features
 from ..runtime.processors import read_ahead
 from ..serving.deployments import list_changed_libraries, read_outside_files, warn_of_changes
 from ..serving.lost_text import restore_text
@@ -83,6 +84,7 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
         model.matrix(features.apply(with_columns(source.read(features.inputs), restored))[0])
         raise
     pa.default_memory_pool().release_unused()
+    warn_of_missing_features(ctx, features.inputs, model.sidecar)
     inputs.warnings.report(ctx, source.rows)
     chain = [step.transform for step in features.steps]
     warn_of_lost_categories(ctx, source, model, chain)

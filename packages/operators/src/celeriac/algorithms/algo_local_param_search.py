@@ -32,7 +32,7 @@ def run(ctx: Context) -> None:
     steps = total_steps(ctx, len(trials))
     model = final_model(ctx, trainer, best, steps)
     metrics = {f"cv_{name}": summary[name] for name in (metric, f"{metric}_std")}
-    metrics |= {"trials": len(trials), "failed_trials": failed}
+    metrics |= {"trials": len(trials), "failed_trials": failed} | best.judge(ctx, "cv_")
     facts = {key: value for key, value in model.sidecar.items() if key not in ("files", "bytes")}
     uri = ctx.write_model(0, model.estimator, facts | {"metrics": facts.get("metrics", {}) | metrics})
     ctx.compat(facts.get("compat") or [])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack
 from datetime import datetime
 from typing import Any, NoReturn
@@ -25,7 +25,7 @@ Reporter = Callable[[float, float, str], None]
 
 
 class AttemptContext:
-    # In a preview, a read from a database stops after this many rows.
+    # In a preview, a join or a read from a database stops after this many rows.
     row_limit: int | None = None
 
     def __init__(
@@ -41,6 +41,8 @@ class AttemptContext:
         self.attempt: int = task.get("attempt", 1)
         # In a dry run or a preview, an algorithm that runs must change nothing outside the run.
         self.is_dry_run: bool = task.get("is_dry_run", False)
+        # Nobody sees the warnings of a fold's fit or of a preview, so they skip the checks that read rows.
+        self.skips_verdicts: bool = task.get("skips_verdicts", False)
         self.work_key: str | None = task.get("work_key")
         self.work: dict[str, Any] | None = task.get("work")
         self.algo_name: str = manifest["algo_name"]
@@ -120,9 +122,11 @@ class AttemptContext:
         self._values.set(name, value)
         self._result["values"] = self._values.by_name
 
-    def warn(self, code: str, message: str) -> None:
+    def warn(self, code: str, message: str, *, columns: Sequence[str] = ()) -> None:
         """Logs a warning and attaches it to the result, where the API, the CLI and the console show it."""
-        warning = {"code": code, "message": message[:WARNING_LIMIT]}
+        warning: dict[str, Any] = {"code": code, "message": message[:WARNING_LIMIT]}
+        if columns:
+            warning["columns"] = list(columns)
         warnings = self._result.setdefault("warnings", [])
         if warning not in warnings:
             print(f"warning: {message}")

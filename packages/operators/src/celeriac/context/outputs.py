@@ -77,6 +77,8 @@ class OutputContext(ProvenanceContext):
     def write_model(self, port: int, estimator: Any, facts: dict[str, Any]) -> str:
         """Writes a fitted estimator and returns its URI. `facts`: see `artifacts.models.write_model`."""
         facts = facts | self._record_fit(is_model=True)
+        if "warnings" in self._result:
+            facts |= mask_report(self, {"warnings": self._result["warnings"]})
         sidecar = models.write_model(self._place(port, "Model"), estimator, facts | self._created_by())
         self._result["metrics"].update(sidecar.get("metrics") or {})
         return self._written(port, "Model")
@@ -118,6 +120,8 @@ class OutputContext(ProvenanceContext):
         self._warn_of_leakage()
         if "warnings" in self._result:
             facts["warnings"] = self._result["warnings"]
+        if "baseline_label" in self._values.by_name:
+            facts["baseline_label"] = self._values.by_name["baseline_label"]
         facts = mask_report(self, strict_json.plain({"metrics": metrics, "charts": charts, **facts}))
         masked = facts.pop("metrics"), facts.pop("charts")
         reports.write_report(self._place(port, "Report"), *masked, facts | self._created_by())

@@ -49,6 +49,7 @@ class Scratch:
             **{name: getattr(self._ctx, name) for name in ("run_id", "operator_id", "attempt", "artifact_root")},
             "algo_name": algo_name,
             "params": params,
+            "skips_verdicts": True,
             "inputs": {str(port): [wired] for port, wired in enumerate(inputs) if wired},
             "output_prefix": self._prefix(),
         }

@@ -21,9 +21,11 @@ from ..runtime.compat import zip
 from ..tabular.columns import is_numeric, label_text, labels, logical_type, matrix, numbers, numeric_names, require
 from ..tabular.features import Describe, Feature, plain_feature
 from .default_features import default_features
+from .verdicts import judge_training
 
 AUTO_CLASSES = 20
 MAX_CLASSES = 1000
+RARE_SHARE = 0.45  # Between balanced labels, each new split would otherwise choose another positive one.
 LARGEST_EXACT = 2**53  # whole numbers beyond it change on their way through JSON
 LIBLINEAR_MAX = 1e30
 LIBLINEAR_ADVICE_BYTES = 256 * 2**20
@@ -73,6 +75,8 @@ def training_set(
         task = guessed_task(table, target)
         print(f"{task}, inferred from the label column")
     y = target_values(table, target) if task == "regression" else class_values(table, target)
+    require(shape, names, "feature")
+    judge_training(ctx, names, is_regression=task == "regression")
     return TrainingSet(*read_features(source, names, describe), y, weights, task)
 
 
@@ -184,8 +188,8 @@ def label_facts(ctx: Context, data: TrainingSet) -> dict[str, Any]:
     return {"task": class_task(classes), "classes": classes, "positive": positive}
 
 
-def class_labels(ctx: Context, data: TrainingSet) -> tuple[list[Any], Any]:
-    """The labels, ascending, and the positive one by pre_value (None: of two the greater, of more there is none).
+def class_labels(ctx: Context, data: TrainingSet, counts: dict[Any, int] | None = None) -> tuple[list[Any], Any]:
+    """The labels, ascending, and the positive one by pre_value (None: `choose_positive`; of more than two, none).
 
     Raises InvalidInput unless there are 2 to 1,000 labels, two of them on rows that weigh something.
     """
@@ -204,7 +208,15 @@ def class_labels(ctx: Context, data: TrainingSet) -> tuple[list[Any], Any]:
         raise InvalidInput(f'label column "{target}" has one value only on rows with a positive weight', column=target)
     if wanted is not None:
         return classes, match_label(classes, wanted, "pre_value", ctx)
-    return classes, classes[1] if len(classes) == 2 else None
+    return classes, choose_positive(ctx, classes, data.y, counts) if len(classes) == 2 else None
+
+
+def choose_positive(ctx: Context, classes: Sequence[Any], y: Any, counts: dict[Any, int] | None = None) -> Any:
+    """The greater of two labels, or with rare_positive the clearly rarer one. `counts` can stand in for the rows."""
+    if not ctx.params.get("rare_positive"):
+        return classes[1]
+    share = counts[classes[0]] / sum(counts.values()) if counts else np.mean(y == classes[0])
+    return classes[0] if share < RARE_SHARE else classes[1]
 
 
 def require_split(data: TrainingSet, fraction: float, target: str, param: str) -> None:

@@ -22,7 +22,10 @@ def mask_json(value: Any, mask: Callable[[str], str]) -> Any:
 def mask_result(result: dict[str, Any], masker: Masker) -> dict[str, Any]:
     """Other operators compute with values, so a change to one is never silent. Outputs stay as they are."""
     masked = dict(result)
-    warnings = [each | {"message": masker.mask_text(each["message"])} for each in result.get("warnings", ())]
+    warnings = [
+        {key: part if key == "code" else mask_json(part, masker.mask_text) for key, part in each.items()}
+        for each in result.get("warnings", ())
+    ]
     # A form repeats the keys of its value.
     for name in result.keys() & {"values", "values_form", "metrics"}:
         masked[name] = mask_json(result[name], masker.mask_data)

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 
 import pyarrow as pa
 
-from ..artifacts.tables import TableArtifact
+from ..artifacts.ancestry import trace_ancestors
+from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
+from ..errors import ArtifactNotFound
 from ..tabular.batches import filter_batches, rebatch
 
 
@@ -57,8 +60,27 @@ def with_label(table: pa.Table, target: str | None) -> pa.Table:
     return table.filter(table.column(target).is_valid())
 
 
+def settle_label(ctx: Context) -> None:
+    """Fills in a y_col that an evaluation was not given, from the model that scored the table at input 0."""
+    if ctx.params["y_col"] is not None:
+        return
+    table, target = ctx.table(0), None
+    predicted = ctx.params["pre_col"] or table.sidecar.get("prediction_column") or "predict_result"
+    scored = [each.table.sidecar for each in trace_ancestors(table, [predicted]) if each.table.sidecar.get("model")]
+    if found := [each for each in scored if each.get("prediction_column") == predicted] or scored:
+        with suppress(ArtifactNotFound):
+            target = read_sidecar(found[0]["model"]).get("target")
+    if target is None:
+        raise ctx.invalid(
+            "y_col", "no model with a known label scored this table; name the column with the true labels"
+        )
+    print(f'the model predicts "{target}"')
+    ctx.params = ctx.params | {"y_col": target}
+
+
 def evaluated_columns(ctx: Context) -> pa.Table:
     """The labels, predictions, scores, weights and groups of the scored table at input 0."""
+    settle_label(ctx)
     source, params = leave_out_unlabelled(ctx), ctx.params
     score = params.get("score_col") or source.sidecar.get("score_column")
     predicted = params["pre_col"] or source.sidecar.get("prediction_column") or "predict_result"

@@ -55,7 +55,7 @@ def run_step(task: dict[str, Any]) -> dict[str, Any]:
 
 class Step:
     def __init__(self, task: dict[str, Any], settings: dict[str, Any]) -> None:
-        self._task, self._settings = task, settings
+        self._task, self._settings = task | {"skips_verdicts": True}, settings
         self._inputs = [Certainty(**each) for each in settings["inputs"]]
         self._name: str = task["algo_name"].removeprefix("algo_local_")
         self.certainty = merge(self._inputs)
@@ -92,6 +92,8 @@ class Step:
             return self._read()
         if self._name == "python" or not registry.is_builtin(ctx.algo_name):
             return self._run_user_code(ctx)
+        if self._name == "join":
+            return self._join(ctx)
         reduced = reduce_effort(ctx)
         if self._name == "sample" and self.certainty.is_sample and reduced["rows"] is not None:
             reduced["rows"] = max(1, min(reduced["rows"], ctx.table(0).rows))
@@ -102,6 +104,26 @@ class Step:
         result = run_attempt(self._task | {"params": reduced})
         if is_reduced:
             self._mark_as_sample(ctx)
+        self._advance(ctx, result, self.given)
+        return result
+
+    def _join(self, ctx: Context) -> dict[str, Any]:
+        """Keeps a row without a match only if the other table is whole. Otherwise a run might find its match."""
+        how = self.given["how"]
+        is_left_whole, is_right_whole = (not self._inputs[side].is_sample for side in (0, -1))
+        if not is_right_whole:
+            how = {"left": "inner", "full": "right"}.get(how, how)
+        if not is_left_whole:
+            how = {"right": "inner", "full": "left"}.get(how, how)
+
+        def create_context(*arguments: Any) -> Context:
+            limited = Context(*arguments)
+            limited.row_limit = 0 if how == "anti" and not is_right_whole else SCANNED_ROWS
+            return limited
+
+        result = run_attempt(self._task | {"params": self.given | {"how": how}}, create_context=create_context)
+        if result["metrics"]["rows"] == SCANNED_ROWS:
+            self.certainty = self.certainty._replace(is_sample=True)
         self._advance(ctx, result, self.given)
         return result
 

@@ -12,7 +12,7 @@ import pyarrow as pa
 from ..artifacts.models import ModelArtifact
 from ..context import Context
 from ..errors import InvalidInput
-from ..evaluation import binary_metrics, cluster_metrics, multiclass_metrics, regression_metrics
+from ..evaluation import baseline, binary_metrics, cluster_metrics, multiclass_metrics, regression_metrics
 from ..learning.training import row_weights, target_values
 from ..tabular.columns import label_text, labels, require
 
@@ -60,7 +60,26 @@ def _spelling(label: Any) -> str:
 
 def measured(model: ModelArtifact, x: np.ndarray, truth: Truth) -> dict[str, float]:
     """Those of METRICS that exist for this model on these rows."""
-    found = _all_measures(model, x, truth)
+    return _keep_defined(_all_measures(model, x, truth))
+
+
+def measure_with_baseline(
+    model: ModelArtifact, x: np.ndarray, truth: Truth
+) -> tuple[dict[str, float], baseline.Comparison | None]:
+    """As `measured`, with the comparison with the baseline. Clusters have none."""
+    found, comparison = _all_measures(model, x, truth), None
+    if model.is_regression:
+        comparison = baseline.compare_regression(found | baseline.measure_mean(truth.values, truth.weights))
+    elif "cells" in found:
+        names = [*map(label_text, model.classes), *[multiclass_metrics.OTHERS] * len(found["cells"])]
+        comparison = baseline.compare_classes(found, found["cells"], names)
+    elif not model.is_clustering:
+        others = [label_text(label) for label in model.classes if label != model.positive]
+        comparison = baseline.compare_binary(found, others[0] if len(others) == 1 else None, label_text(model.positive))
+    return _keep_defined(found), comparison
+
+
+def _keep_defined(found: dict[str, Any]) -> dict[str, float]:
     return {name: found[name] for name in METRICS if found.get(name) is not None and math.isfinite(found[name])}
 
 
@@ -78,7 +97,7 @@ def _all_measures(model: ModelArtifact, x: np.ndarray, truth: Truth) -> dict[str
     classes = max(len(model.classes), int(truth.values.max()) + 1)
     cells = multiclass_metrics.confusion(truth.values, probabilities.argmax(axis=1), truth.weights, classes)
     padded = np.pad(probabilities, ((0, 0), (0, classes - len(model.classes))))
-    return multiclass_metrics.measure(cells, truth.values, padded, truth.weights)
+    return multiclass_metrics.measure(cells, truth.values, padded, truth.weights) | {"cells": cells}
 
 
 def chosen_metric(ctx: Context, task: str, available: Collection[str]) -> str:

@@ -10,7 +10,8 @@ from ..context import Context, Reporter
 from ..errors import did_you_mean
 from ..execution.scratch import Reference, Scratch
 from ..learning.default_features import default_features
-from ..learning.training import guessed_task
+from ..learning.training import choose_positive, guessed_task
+from ..learning.verdicts import count_labels, judge_training
 from ..manifests import params, registry
 from ..manifests.plain_names import find_full_name
 from ..tabular.columns import is_numeric, numeric_names, require
@@ -44,6 +45,28 @@ class Trainer:
         self._identifying = set() if features else set(present) - set(default_features(ctx, present))
         self._fixed = columns | ctx.params["params"]
         self.has_classes = self._settle_task() == "classification"
+        self._settle_positive()
+
+    def _settle_positive(self) -> None:
+        """The rarer label is chosen once, so that all folds measure the same one."""
+        own = self._ctx.params
+        if (
+            own.get("rare_positive")
+            and self.has_classes
+            and own["pre_value"] is None
+            and "rare_positive" in self._known
+        ):
+            counts = count_labels(self._ctx.table(0).read([own["y_col"]]).column(0))
+            if len(counts) == 2 and self._fixed.get("rare_positive") is not False:
+                self._fixed["pre_value"] = choose_positive(self._ctx, sorted(counts), None, counts)
+
+    def judge_table(self) -> None:
+        """Looks for leaks and similar labels once. The fits skip that."""
+        own, table = self._ctx.params, self._ctx.table(0)
+        if own["y_col"] is not None and "y_col" in self._known:
+            unused = {own["weight_col"], *self._identifying}
+            names = self._features(table) or [name for name in table.schema.names if name not in unused]
+            judge_training(self._ctx, names, is_regression=not self.has_classes)
 
     def _settle_task(self) -> str | None:
         """`auto` is decided once, because a fold with fewer distinct values could decide otherwise."""

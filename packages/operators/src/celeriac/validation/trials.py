@@ -14,11 +14,12 @@ from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
 from ..context.leakage import find_in_folds
 from ..errors import InvalidInput, InvalidParams, OperatorError
+from ..evaluation.baseline import Comparison, average_folds, judge
 from ..execution.scratch import Reference, scratch_of
 from ..preparing.labelled_rows import count_unlabelled, with_label
 from ..runtime.processors import usable_jobs
 from .folds import fold_masks
-from .measures import METRICS, measured, read_truth
+from .measures import METRICS, measure_with_baseline, read_truth
 from .parallel import parallel_map
 from .trainer import Trainer
 from .upstream import not_refitted, prepared, preparing_steps, shared_lineage
@@ -38,6 +39,7 @@ class Outcome(NamedTuple):
     rows: int = 0
     error: OperatorError | None = None
     positive: Any = None
+    comparison: Comparison | None = None
 
 
 class Trial(NamedTuple):
@@ -56,6 +58,11 @@ class Trial(NamedTuple):
             if None not in values:
                 out |= {name: float(np.mean(values)), f"{name}_std": float(np.std(values))}
         return out
+
+    def judge(self, ctx: Context, prefix: str = "") -> dict[str, float]:
+        """Compares the folds with their baselines, as an evaluation does, and returns the metrics of that."""
+        folds = [outcome.comparison for outcome in self.outcomes if outcome.comparison]
+        return judge(ctx, average_folds(folds), sum(each.rows for each in self.outcomes), prefix) if folds else {}
 
     def chart(self) -> dict[str, Any]:
         names = [name for name in METRICS if any(name in outcome.metrics for outcome in self.outcomes)]
@@ -108,6 +115,7 @@ def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], Non
         ctx.warn(code, message)
     _warn_of_encoded_group(ctx)
     count_unlabelled(ctx, ctx.table(0))
+    trainer.judge_table()
     masks, scratch = fold_masks(ctx, base, has_classes=trainer.has_classes), ctx.hold(scratch_of)
     facts = {
         key: base.sidecar[key] for key in ("transforms", "reading", "group_column", "pandas") if key in base.sidecar
@@ -140,7 +148,9 @@ def _try(ctx: Context, trainer: Trainer, candidate: dict[str, Any], fold: Fold) 
             model = trainer.fit(scratch, fold.training, candidate)
             held = with_label(TableArtifact(fold.held["uri"]).read(), ctx.params["y_col"])
             truth = read_truth(model, held, ctx.params["y_col"], ctx.params["weight_col"])
-            metrics = measured(model, model.matrix(held), truth)
-            return Outcome(metrics, model.sidecar["task"], held.num_rows, positive=model.sidecar.get("positive"))
+            metrics, comparison = measure_with_baseline(model, model.matrix(held), truth)
+            return Outcome(
+                metrics, model.sidecar["task"], held.num_rows, None, model.sidecar.get("positive"), comparison
+            )
     except (InvalidInput, InvalidParams) as error:
         return Outcome({}, error=type(error)(f"fold {fold.number}: {error}"))

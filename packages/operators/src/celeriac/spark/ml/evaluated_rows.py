@@ -9,6 +9,7 @@ from ...artifacts import reports
 from ...context import Context
 from ...errors import InvalidInput
 from ...evaluation.group_metrics import MAX_GROUPS, group_label
+from ...preparing.labelled_rows import settle_label
 from ...tabular.columns import require
 from ..arrow import to_arrow
 from ..columns import column, shape
@@ -23,6 +24,7 @@ WHOLE = -1
 
 
 def read_evaluated(ctx: Context) -> DataFrame:
+    settle_label(ctx)
     if ctx.table(0).rows == 0:
         raise InvalidInput("the table has no rows to evaluate")
     ctx.progress(0, 1, f"measuring {ctx.table(0).rows} rows")

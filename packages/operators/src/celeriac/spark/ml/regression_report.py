@@ -31,6 +31,8 @@ def error_measures(scored: DataFrame) -> dict[int, dict[str, Any]]:
         "max_error": f"max(abs({used} - prediction))",
         "bias": _mean("prediction - truth"),
         "rows": "count(*)",
+        "baseline_mae": _mean("abs(truth - centre)"),
+        "baseline_rmse": f"sqrt({_mean('pow(truth - centre, 2)')})",
     }
     sums = [F.expr(term).alias(name) for name, term in measures.items()]
     found = scored.join(F.broadcast(means), "key").groupBy("key").agg(*sums)

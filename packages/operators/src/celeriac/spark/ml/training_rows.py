@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from ...context import Context
 from ...learning import training
+from ...learning.verdicts import warn_of_similar_labels
 from ..columns import column, shape
 from ..lazy import F, LazyModule
 from ..session import session
@@ -108,7 +109,9 @@ def _classes(ctx: Context, counts: pa.Table) -> tuple[list[Any], Any, np.ndarray
     target, weights = ctx.params["y_col"], counts["weight"].to_numpy()
     values = training.class_values(pa.table({target: counts["label"]}), target)
     require_few(counts, target)
-    classes, positive = training.class_labels(ctx, training.TrainingSet([], np.empty(0), values, weights))
+    rows = dict(zip(values.tolist(), counts["rows"].to_pylist()))
+    classes, positive = training.class_labels(ctx, training.TrainingSet([], np.empty(0), values, weights), rows)
+    warn_of_similar_labels(ctx, rows)
     given, factors = ctx.params.get("class_weight"), np.ones(len(classes))
     if given == "balanced":
         np.divide(weights.sum(), len(classes) * weights, out=factors, where=weights > 0)

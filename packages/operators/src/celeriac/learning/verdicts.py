@@ -1,0 +1,111 @@
+"""Warns of labels and features that make a model doubtful. It never drops a column or merges classes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import Any
+
+import pyarrow as pa
+
+from ..artifacts.tables import TableArtifact
+from ..context import Context
+from ..data.files.doubts import show
+from ..errors import ArtifactNotFound
+from ..tabular.columns import decoded, is_text
+from .column_origins import count_missing, find_label_sources, locate_unencoded, name_sources
+from .leaks import find_leaks
+
+SHOWN = 5
+MOST_COLUMNS = 50
+BY_CHANCE = 0.01
+
+
+def judge_training(ctx: Context, features: Sequence[str], *, is_regression: bool) -> None:
+    """Checks the label and the features of the table at input 0."""
+    if ctx.skips_verdicts:
+        return
+    table, target = ctx.table(0), ctx.params["y_col"]
+    names = [name for name in dict.fromkeys(features) if name != target]
+    try:
+        sources, places = find_label_sources(table, names, target), locate_unencoded(table, names, target)
+        _judge_places(ctx, places, sources, is_regression)
+    except ArtifactNotFound:  # Retention has deleted a table of an earlier run.
+        with suppress(ArtifactNotFound):
+            _judge_places(ctx, [(table, names)], [], is_regression)
+
+
+def _judge_places(
+    ctx: Context, places: list[tuple[TableArtifact, list[str]]], sources: list[str], is_regression: bool
+) -> None:
+    target = ctx.params["y_col"]
+    for table in (ctx.table(0), places[-1][0]):
+        if is_text(table.schema.field(target).type):
+            warn_of_similar_labels(ctx, count_labels(table.read([target]).column(0)))
+            break
+    alone: list[str] = []
+    for table, names in places:
+        if found := find_leaks(table, names, target, is_regression=is_regression):
+            alone += [name for name in name_sources(table, found) if name not in (*sources, *alone)]
+    findings = [f"The label {show(target)} was computed from {_list(sources)}."] if sources else []
+    if alone:
+        verb = "alone predicts" if len(alone) == 1 else "each predict"
+        findings.append(f"{_list(alone)} {verb} {show(target)} almost perfectly.")
+    if columns := [*sources, *alone]:
+        asked, them = ("Is this column", "it") if len(columns) == 1 else ("Are these columns", "them")
+        advice = f"{asked} known at prediction time? If not, leave {them} out of the features."
+        ctx.warn("leaking_feature", " ".join([*findings, advice]), columns=columns[:MOST_COLUMNS])
+
+
+def count_labels(column: pa.ChunkedArray) -> dict[Any, int]:
+    return {each["values"]: each["counts"] for each in decoded(column).drop_null().value_counts().to_pylist()}
+
+
+def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int]) -> None:
+    """Single letters may differ by case on purpose, as they do in handwriting."""
+    groups: dict[str, list[str]] = {}
+    for label, rows in sorted(counts.items(), key=lambda each: (-each[1], each[0])):
+        if isinstance(label, str):
+            bare = label.strip()
+            groups.setdefault(bare.casefold() if len(bare) > 1 else bare, []).append(f"{show(label)} ({rows})")
+    if similar := [" and ".join(group[:SHOWN]) for group in groups.values() if len(group) > 1]:
+        ctx.warn(
+            "similar_labels",
+            f"Column {show(ctx.params['y_col'])} has labels that differ only by case or padding: "
+            f"{'; '.join(similar[:SHOWN])}. They count as separate classes. If they mean the same, spell them alike.",
+        )
+
+
+def warn_of_missing_features(ctx: Context, inputs: Sequence[str], model: Mapping[str, Any]) -> None:
+    """Names the inputs that no row at input 0 has, unless their gaps in training explain that. It reads no rows."""
+    table = ctx.table(0)
+    empty = [name for name, share in _measure_gaps(table, inputs).items() if share == 1]
+    if not empty or table.rows < 2:
+        return
+    usual: dict[str, float] = {}
+    if model.get("fitted_on"):
+        with suppress(ArtifactNotFound):
+            usual = _measure_gaps(TableArtifact(model["fitted_on"]), [each["name"] for each in model["features"]])
+    if names := [name for name in empty if usual.get(name, 0) ** table.rows < BY_CHANCE]:
+        ctx.warn(
+            "feature_missing",
+            f"The model relies on features that are missing in all {table.rows} rows: {_list(names)}. "
+            "Check the source or the join that supplies them.",
+        )
+
+
+def _measure_gaps(table: TableArtifact, names: Sequence[str]) -> dict[str, float]:
+    """The share of missing values that each column had before it was filled or encoded."""
+    places, shares = [(table, list(names))], dict[str, float]()
+    if table.transforms:
+        with suppress(ArtifactNotFound):
+            places += locate_unencoded(table, names)
+    for place, columns in places:
+        missing = count_missing(place)
+        for name in columns:
+            shares[name] = max(shares.get(name, 0.0), missing.get(name, 0) / max(place.rows, 1))
+    return shares
+
+
+def _list(names: Sequence[str]) -> str:
+    return ", ".join(map(show, names[:SHOWN])) + (f" and {len(names) - SHOWN} more" if len(names) > SHOWN else "")
