@@ -1,7 +1,7 @@
 import type { DatasetReadingView, DatasetView, ReadingDoubtView } from '@celeriac/contracts/http'
 import { shellWord } from '../commands/new-file.ts'
 import type { Io } from '../io.ts'
-import { legible } from '../output/legible.ts'
+import { legible, wrapped } from '../output/legible.ts'
 import { flagOf } from './reading-flags.ts'
 
 type Screen = Pick<Io, 'columns' | 'paint'>
@@ -72,10 +72,4 @@ export function doubtLines({ column, line, message, choices }: ReadingDoubtView,
     ...wrapped(`doubt: ${place}${message}`, screen).map((text) => screen.paint('yellow', text)),
     ...choices.map((choice, index) => `  ${index === 0 ? 'try' : ' or'} ${flagsOf(choice)}`),
   ]
-}
-
-function wrapped(text: string, { columns }: Screen): string[] {
-  const width = Math.max(20, Math.min(columns, 80) - 2)
-  const lines = legible(text).match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'gu')) ?? []
-  return lines.map((line, index) => (index === 0 ? line : `  ${line}`))
 }

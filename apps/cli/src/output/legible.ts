@@ -51,3 +51,10 @@ export const legibleIo = (io: Io): Io => ({
     return io.rows
   },
 })
+
+/** Breaks a text into lines of at most 80 columns, and indents all but the first. */
+export function wrapped(text: string, { columns }: { readonly columns: number }): string[] {
+  const width = Math.max(20, Math.min(columns, 80) - 2)
+  const lines = legible(text).match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'gu')) ?? []
+  return lines.map((line, index) => (index === 0 ? line : `  ${line}`))
+}

@@ -1,4 +1,6 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts'
+import { baselineSentence } from './baseline-sentence.ts'
+import { wrapped } from './legible.ts'
 import { renderTable, type TableRoom } from './table.ts'
 import { fit, widthOf } from './text-width.ts'
 
@@ -44,16 +46,22 @@ export function metricsTable(run: RunView, io: TableRoom): string {
   const isShown = (name: string): boolean =>
     rank(name) < metricOrder.length || own.some((operator) => name in operator.metrics)
   const metrics = [...new Set(operators.flatMap((operator) => Object.keys(operator.metrics)))]
-    .filter((name) => evaluated.length === 0 || isShown(name))
+    .filter((name) => (evaluated.length === 0 && !name.startsWith('baseline_cv_')) || isShown(name))
     .toSorted((a, b) => rank(a) - rank(b) || a.localeCompare(b))
     .slice(0, mostMetrics)
     .map((name): Metric => ({ name, isCount: isCount(name, operators) }))
   const room = { paint: io.paint, columns: Math.min(io.columns, widest) }
   // Many operators have no room side by side: their table goes on below with the other metrics.
   const fitsOnItsSide = operators.length <= Math.floor((room.columns - 12) / 14)
-  return widthByOperator(operators, metrics) > room.columns && fitsOnItsSide
-    ? byMetric(operators, metrics, room)
-    : byOperator(operators, metrics, room)
+  const table =
+    widthByOperator(operators, metrics) > room.columns && fitsOnItsSide
+      ? byMetric(operators, metrics, room)
+      : byOperator(operators, metrics, room)
+  const sentences = measured.flatMap((operator) => {
+    const sentence = baselineSentence(operator.metrics, operator.values?.['baseline_label'])
+    return sentence === null ? [] : wrapped(`${operator.id}: ${sentence}`, room)
+  })
+  return [table, ...(sentences.length > 0 ? ['', ...sentences] : [])].join('\n')
 }
 
 interface Metric {

@@ -12,7 +12,7 @@ export const isTrainer = ({ category, executor, outputs, algo_name: name }: Algo
   name !== 'algo_local_param_search'
 
 /** The outer operator has these parameters itself, and the worker refuses them in a trainer's. */
-const columnParams = new Set(['x_cols', 'y_col', 'pre_value', 'weight_col'])
+const columnParams = new Set(['x_cols', 'y_col', 'pre_value', 'rare_positive', 'weight_col'])
 
 export const tunableParams = (trainer: AlgorithmManifest, isSearched: boolean): [string, ParamSpec][] =>
   Object.entries(trainer.params.properties).filter(

@@ -22,7 +22,7 @@ export function RowAccount({ metrics }: { readonly metrics: Readonly<Record<stri
   if (!has('rows', 'rows_dropped', 'dropped_for_missing')) return null
   return (
     <Note>
-      {t('rowAccount.filter', {
+      {t(metrics['dropped_for_missing'] === 0 ? 'rowAccount.filter' : 'rowAccount.filterMissing', {
         kept: count('rows'),
         dropped: count('rows_dropped'),
         missing: count('dropped_for_missing'),

@@ -15,6 +15,7 @@ import { pathToFileURL } from 'node:url'
 import { z } from 'zod'
 import type { Connections } from '../connections/connections-setting.ts'
 import { createWorkerMasker, includeConnections } from '../connections/redaction.ts'
+import { feedsLookup } from './lookups.ts'
 
 /** `celeriac/preview/step.py` writes it. */
 const reportSchema = previewedOperatorSchema.omit({ id: true }).extend({
@@ -45,6 +46,8 @@ interface StepDeps {
 }
 
 const longestStepS = 15
+/** `celeriac/preview/sample.py` reads no more rows of a source than this. */
+const scannedRows = 50_000
 const killGraceS = 1
 const ignore = (): void => undefined
 
@@ -88,7 +91,7 @@ export async function runPreviewStep(step: Step, deps: StepDeps): Promise<StepRe
       timeLimitS: limitS + killGraceS,
       preview: {
         report: reportFile,
-        rows: request.rows,
+        rows: feedsLookup(request.plan, operator) ? scannedRows : request.rows,
         runs_code: runsCode,
         is_check: step.isCheck,
         is_guessed: step.isGuessed,

@@ -22,7 +22,7 @@ import { adviseOnQuotes } from './problems/needless-quotes.ts'
 import type { Problem } from './problems/problem.ts'
 import { ProblemList } from './problems/problem-list.ts'
 import { cachedOperators } from './settings/read-cache.ts'
-import { withExactSignatures } from './settings/editions.ts'
+import { withExactSignatures, withRarePositive } from './settings/editions.ts'
 import { withFrames } from './settings/read-frames.ts'
 import type { DagMetadata } from './settings/read-metadata.ts'
 import { withPools } from './settings/read-pools.ts'
@@ -149,7 +149,10 @@ function checkParts(
       ...(notify && { notify }),
       ...(timeoutMs !== null && { timeoutMs }),
       operators: withGuards(
-        withFrames(withExactSignatures(plan.operators, shape.defaults), shape.frames),
+        withFrames(
+          withExactSignatures(withRarePositive(plan.operators, shape.defaults, algorithms), shape.defaults),
+          shape.frames,
+        ),
         conditions,
       ),
     },

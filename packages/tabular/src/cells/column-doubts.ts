@@ -48,10 +48,15 @@ export function columnDoubts(
           tokenAsWord(survey) ??
           wordAsToken(survey, table))
         : otherNumber(survey, table)
-    if (found === null) return []
     const lines = [survey.tokens, ...survey.tallies.map(({ examples }) => examples)]
-    const line = lines.find((seen) => seen.has(found.value))?.get(found.value) ?? null
-    return [{ ...found, column: survey.name, line, message: `${shownName(found.value)} ${found.message}` }]
+    return [found, findOtherCase(survey)]
+      .filter((each) => each !== null)
+      .map((each) => ({
+        ...each,
+        column: survey.name,
+        line: lines.find((seen) => seen.has(each.value))?.get(each.value) ?? null,
+        message: `${shownName(each.value)} ${each.message}`,
+      }))
   })
 }
 
@@ -182,4 +187,18 @@ function wordAsToken(survey: ColumnSurvey, { tokens }: Table): Finding | null {
     message: 'was read as text, but may mean "missing"',
     choices: [tokenOptions([value, ...tokens])],
   }
+}
+
+/** Single letters may differ by case on purpose. Padding has its own doubt, `padded_text`. */
+function findOtherCase(survey: ColumnSurvey): Finding | null {
+  const spellings = new Map<string, string>()
+  for (const value of survey.type === 'string' ? examplesOf(survey) : []) {
+    const first = spellings.get(value.toLowerCase()) ?? value
+    if (first !== value && value.length > 1) {
+      const message = `differs from ${shownName(first)} only by case, but counts as another value`
+      return { code: 'similar_values', value, message, choices: [] }
+    }
+    spellings.set(value.toLowerCase(), first)
+  }
+  return null
 }

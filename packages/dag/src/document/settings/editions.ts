@@ -4,6 +4,7 @@
  * add it to `celeriac/sdk/editions.py`. Defaults are compiled into the plan, so engines and workers know no editions.
  */
 import { isMapping, type PlanOperator } from '@celeriac/core'
+import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import { pythonStepAlgorithm } from '../../steps/python-step.ts'
 import { show } from '../../values/show-value.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
@@ -16,12 +17,19 @@ export interface EditionDefaults {
   readonly isWorkflow: boolean
   /** Whether a model requires the inputs that its training always had, and answers lists instead of JSON text. */
   readonly hasExactSignatures: boolean
+  /** Whether the rarer of two labels is positive, instead of the greater. */
+  readonly hasRarePositive: boolean
 }
 
-const withoutEdition: EditionDefaults = { frames: null, isWorkflow: false, hasExactSignatures: false }
+const withoutEdition: EditionDefaults = {
+  frames: null,
+  isWorkflow: false,
+  hasExactSignatures: false,
+  hasRarePositive: false,
+}
 
 const editions: ReadonlyMap<number, EditionDefaults> = new Map([
-  [2027, { frames: 'pandas', isWorkflow: true, hasExactSignatures: true }],
+  [2027, { frames: 'pandas', isWorkflow: true, hasExactSignatures: true, hasRarePositive: true }],
 ])
 
 /** New documents get this edition. */
@@ -50,6 +58,20 @@ export const withExactSignatures = (
     const name = defaults.hasExactSignatures ? findSignatureSwitch(operator) : null
     return name !== null && operator.params[name] == null
       ? { ...operator, params: { ...operator.params, [name]: true } }
+      : operator
+  })
+
+export const withRarePositive = (
+  operators: readonly PlanOperator[],
+  defaults: EditionDefaults,
+  algorithms: AlgorithmCatalog,
+): PlanOperator[] =>
+  operators.map((operator) => {
+    const { algoName, params } = operator
+    const applies =
+      defaults.hasRarePositive && algorithms.get(algoName)?.params.properties['rare_positive'] !== undefined
+    return applies && params['rare_positive'] == null
+      ? { ...operator, params: { ...params, rare_positive: true } }
       : operator
   })
 

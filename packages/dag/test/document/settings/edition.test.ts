@@ -73,3 +73,17 @@ test.each([
 test.each([2026, 2028, 'latest', true, {}])('the edition %j is refused', (unknown) => {
   expect(faults({ a: { task: 't' } }, { edition: unknown })).toMatch(/^edition: edition must be 2027, got /)
 })
+
+test.each([
+  [{ edition }, {}, true],
+  [{ edition }, { rare_positive: false }, false],
+  [{}, {}, undefined],
+])('with %j and %j, a trainer gets rare_positive: %s', (top, params, expected) => {
+  const read = { algo_name: 'read_file', params: { dataset: 1 } }
+  const train = { algo_name: 'algo_local_model_forest', params: { y_col: 'y', ...params } }
+  const dag = { operator_details: { read, train }, operator_rels: { read: ['train'] } }
+  expect(planOf({ ...top, dag }).operators.map((each) => each.params['rare_positive'])).toEqual([
+    undefined,
+    expected,
+  ])
+})

@@ -56,7 +56,8 @@ def _execute(
     ctx.outputs.attempt_id = task.get("attempt_id")
     ctx.outputs.has_other_writers = not (algorithm.name.startswith("algo_local_") and algorithm.folder is None)
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
-        stored = params.omit_defaults(manifest["params"], given) if algorithm.name == PYTHON_STEP else given
+        has_new_params = algorithm.name in (PYTHON_STEP, "algo_local_binning")
+        stored = params.omit_defaults(manifest["params"], given) if has_new_params else given
         ctx.outputs.task = {"algo_name": algorithm.name, "params": stored, "inputs": task.get("inputs") or {}}
     if manifest.get("executor") == "local" and (task.get("resources") or {}).get("gpu") and not task.get("grant"):
         ctx.warn(

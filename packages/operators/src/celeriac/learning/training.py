@@ -383,7 +383,8 @@ def origin_facts(ctx: Context, features: list[dict[str, str]], library: str, ver
         "algorithm": ctx.algo_name,
         "library": library,
         "library_version": version,
-        "params": ctx.params,
+        # A worker of the previous release may fit these again, and versions are compared by them.
+        "params": {name: value for name, value in ctx.params.items() if (name, value) != ("rare_positive", None)},
         "features": features,
         "target": ctx.params.get("y_col"),
         "fitted_on": source.uri,

@@ -16,7 +16,7 @@ from ..runtime.signatures import read_signature
 from . import hints
 from .display import Card, Displayed, notify
 from .documents import Document, dump_yaml, write_docstring
-from .editions import DEPLOYERS, apply_edition, check_edition, has_model_output
+from .editions import DEPLOYERS, apply_edition, apply_rare_positive, check_edition, has_model_output
 from .errors import DagError, Json
 from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
@@ -140,6 +140,7 @@ class Dag(Displayed, Testable):
                     node.details["params"].setdefault("list_answers", True)
                 if settings.get("require_inputs") and node.details.get("algo_name") in DEPLOYERS:
                     node.details.setdefault("params", {}).setdefault("require_inputs", True)
+                apply_rare_positive(node.details, settings)
                 self._pass_defaults(node)
             return result
         if args or keywords:

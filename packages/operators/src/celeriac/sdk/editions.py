@@ -5,11 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ..manifests.plain_names import find_full_name
+from .algorithms import load_manifests
 from .errors import DagError, Json
 from .expressions import omit_none
 
 DEPLOYERS = ("deploy", "spark_deploy", "algo_local_model_deploy", "algo_dc_model_deploy")
-_DEFAULTS: dict[int, Json] = {2027: {"frames": "pandas", "require_inputs": True, "list_answers": True}}
+_DEFAULTS: dict[int, Json] = {
+    2027: {"frames": "pandas", "require_inputs": True, "list_answers": True, "rare_positive": True}
+}
 
 
 def check_edition(edition: object, subject: str = "edition") -> None:
@@ -21,6 +25,21 @@ def check_edition(edition: object, subject: str = "edition") -> None:
 
 def has_model_output(params: Mapping[str, Any]) -> bool:
     return any(isinstance(port, dict) and port.get("type") == "Model" for port in params.get("outputs") or ())
+
+
+def apply_rare_positive(details: Json, settings: Mapping[str, Any]) -> None:
+    """Gives an operator the edition's rule for the positive label, if it takes one and has none."""
+    name = details.get("algo_name", "python")
+    if (
+        not settings.get("rare_positive")
+        or name == "python"
+        or details.get("params", {}).get("rare_positive") is not None
+    ):
+        return
+    manifests = load_manifests().values()
+    full_name = find_full_name(name, manifests)
+    if any(each["algo_name"] == full_name and "rare_positive" in each["params"]["properties"] for each in manifests):
+        details["params"] = details.get("params", {}) | {"rare_positive": True}
 
 
 def apply_edition(settings: Mapping[str, Any]) -> Json:

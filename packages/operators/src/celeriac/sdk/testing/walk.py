@@ -18,7 +18,7 @@ from ...manifests import registry
 from ...storage import uris
 from ...values.forms import decode, encode
 from ..documents import Document
-from ..editions import apply_edition
+from ..editions import apply_edition, apply_rare_positive
 from ..errors import CeleriacError, Json
 from ..graph import Node
 from .attempts import Attempts, find_manifest
@@ -50,6 +50,8 @@ class Walk:
         self._document, self._name, self._nodes = document, content["name"], document.nodes
         supplied = Inputs(self._nodes, content.get("parameters", {}), parameters, inputs)
         self._fixed = RunValues(content, supplied.parameters, interval)
+        for node in self._nodes.values():
+            apply_rare_positive(node.details, content)
         self._order = Order(self._nodes)
         self._workspace = Workspace([node.bundle for node in self._nodes.values() if node.bundle], self._fixed.context)
         defaults: dict[str, Any] = {name: content[name] for name in ("frames", "list_answers") if name in content}
