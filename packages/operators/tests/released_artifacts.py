@@ -55,16 +55,20 @@ TRANSFORMS = {
     "date_parts": [{"columns": ["day"]}],
     "derive": [{"expressions": [{"name": "ratio", "expression": "amount / visits"}]}],
     "fill_missing": [{"columns": ["age"]}],
+    "flag_rows": [{"column": "amount", "op": ">", "value": 50, "name": "large"}],
     "label_encode": [{"columns": ["city"]}],
     "one_hot": [{"columns": ["city"]}],
     "pca": [{"columns": NUMBERS, "n_components": 1}],
     "python": [{"code": CITY_RATE, "function": "CityRate", "target": "y"}],
+    "replace_values": [{"column": "city", "replacements": [{"from": "Graz", "to": "Bonn"}]}],
     "scale": [{"columns": NUMBERS, "method": method} for method in ("min_max", "robust", "log")],
     "select_columns": [{"rename": {"amount": "total"}}],
     "select_features": [BINARY | {"columns": NUMBERS, "k": 1}],
+    "split_column": [{"column": "note", "into": ["first", "second"]}],
     "standardize": [{"columns": NUMBERS}],
     "target_encode": [BINARY | {"columns": ["city"]}],
     "tfidf": [{"columns": ["note"]}],
+    "trim_text": [{"columns": ["city"], "case": "upper"}],
 }
 CUSTOM_TRAINER = """
 from sklearn.linear_model import LinearRegression

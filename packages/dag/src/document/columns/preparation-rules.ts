@@ -67,6 +67,11 @@ const derive: ColumnRule = (before, { expressions }) => ({
   isExact: true,
 })
 
+/** For an operator whose parameter names the columns that it writes. */
+const writing =
+  (param: string): ColumnRule =>
+  (before, params) => ({ columns: joined(before, named(...[params[param]].flat())), isExact: true })
+
 const groupBy: ColumnRule = (before, { keys, aggregates, count_col: count }) => {
   const functions = entriesIn(aggregates)
   const added = before.flatMap(({ name }) =>
@@ -89,10 +94,14 @@ export const preparationRules: Readonly<Record<string, ColumnRule>> = {
   }),
   date_parts: dateParts,
   derive,
+  flag_rows: writing('name'),
   group_by: groupBy,
   join: (columns, { how }) => ({ columns, isExact: how === 'semi' || how === 'anti' }),
   one_hot: expandText,
   pca,
   pivot: (before, { keys }) => ({ columns: picked(before, namesIn(keys) ?? []), isExact: false }),
+  replace_values: writing('column'),
+  split_column: writing('into'),
   tfidf: expandText,
+  trim_text: writing('columns'),
 }

@@ -37,6 +37,8 @@ test.each([
   ['model_predict', { keep_cols: ['a'], result_col: 'y' }, 0, 'a y predict_probability', false],
   ['model_predict', { keep_cols: ['pc1', 'a'] }, 0, 'pc1 a predict_result predict_probability', false],
   ['derive', { expressions: [{ name: 'x' }, { name: 'a' }, 7] }, 0, 'a b c x', true],
+  ['split_column', { column: 'a', into: ['x', 'y'] }, 0, 'a b c x y', true],
+  ['flag_rows', { column: 'a', name: 'x' }, 0, 'a b c x', true],
   ['date_parts', { columns: ['a'], parts: ['year', 'hour'] }, 0, 'b c a_year a_hour', true],
   ['pca', { columns: ['a', 'b'], n_components: 2 }, 0, 'c pc1 pc2', true],
   ['pca', { exclude: ['c'] }, 0, 'c pc1', false],

@@ -81,7 +81,9 @@ def explained(what: str) -> Iterator[None]:
     except duckdb.OutOfMemoryException as problem:
         raise MemoryError(f"{what}: {_one_line(str(problem))}") from problem
     except duckdb.Error as problem:
-        raise InvalidInput(f"{what}: {_one_line(str(problem))}") from problem
+        message = _one_line(str(problem))
+        advice = " + adds numbers; join texts with ||" if "'+(VARCHAR" in message else ""
+        raise InvalidInput(f"{what}: {message}{advice}") from problem
 
 
 @contextlib.contextmanager

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from typing import NamedTuple
 
@@ -43,6 +44,13 @@ _TOLERANT = {
     *("CONJUNCTION_OR", "COMPARE_DISTINCT_FROM", "COMPARE_NOT_DISTINCT_FROM", "COMPARE_IN", "COMPARE_NOT_IN"),
     *("if", "ifnull", "nullif", "least", "greatest", "concat", "concat_ws"),
 }
+# People bring these from spreadsheets and other languages.
+_ADVICE = {
+    "list_value": 'write a column name as it is or in double quotes, not in brackets: price / "unit count"',
+    "&": "instead of &, join texts with ||, and conditions with AND",
+    "&&": "instead of &&, join conditions with AND",
+    "|": "instead of |, join conditions with OR",
+}
 _BARE_SELECT = {"type", "cte_map", "select_list", "from_table", "aggregate_handling"}
 
 
@@ -61,7 +69,7 @@ def parse(text: str) -> Expression:
     """Raises InvalidParams for text that is not of the language."""
     title = title_of(text)
     text = protect_quoted_text(text)
-    select = syntax_tree(text, title, prefix="SELECT ")
+    select = _read_select(text, title)
     items = select.get("select_list", [])
     if (
         select.keys() - _BARE_SELECT
@@ -84,6 +92,17 @@ def parse(text: str) -> Expression:
     return Expression(text, title, columns, {node["column_names"][0] for node in read if id(node) not in guarded})
 
 
+def _read_select(text: str, title: str) -> Node:
+    try:
+        return syntax_tree(text, title, prefix="SELECT ")
+    except InvalidParams as problem:
+        if text.lstrip().startswith("="):
+            raise InvalidParams(f"{title}: leave out the = at the start", problem.details) from problem
+        if re.search(r"(?<![\w)])\[.+\]", re.sub(r"""'[^']*'|"[^"]*"|--.*""", "x", text)):
+            raise InvalidParams(f"{title}: {_ADVICE['list_value']}", problem.details) from problem
+        raise
+
+
 def find_fault(node: Node) -> str | None:
     if node["class"] not in _CLASSES:
         return f"it works on one row and can have no {node['class'].lower()}; algo_local_sql runs whole queries"
@@ -91,6 +110,8 @@ def find_fault(node: Node) -> str | None:
         return f'a column name with dots is written in double quotes: "{".".join(node["column_names"])}"'
     if node["class"] == "FUNCTION":
         name = ".".join(node["qualified_name"]["path"]).lower().removeprefix("system.").removeprefix("main.")
+        if name in _ADVICE:
+            return _ADVICE[name]
         if name not in _NAMED | _SPELLED:
             return f'"{name}" is not among the functions and operators of expressions{did_you_mean(name, _NAMED)}'
     return None

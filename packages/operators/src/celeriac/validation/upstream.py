@@ -18,6 +18,7 @@ from ..storage import commit
 
 # These treat each row on its own and learn nothing from the others.
 ROW_WISE = {f"algo_local_{name}" for name in ("select_columns", "filter", "cast", "derive", "date_parts")}
+ROW_WISE |= {f"algo_local_{name}" for name in ("replace_values", "trim_text", "split_column", "flag_rows")}
 
 Role = Literal["fitted", "row_wise", "resampling"]
 
