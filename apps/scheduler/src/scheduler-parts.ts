@@ -64,6 +64,8 @@ export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
   readonly version: string
   /** A worker starts in this process after the scheduler: it is ready when the worker is. Default: no. */
   readonly hasWorker?: boolean
+  /** Default: whether a worker consumes the queue of `dc`. An embedded worker does that even without a platform. */
+  readonly hasComputePlatform?: boolean
   /** It serves one command, perhaps without the installation's settings, so it fires no schedules and deletes nothing. */
   readonly isOnDemand?: boolean
 }

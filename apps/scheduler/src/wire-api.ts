@@ -83,6 +83,10 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
       },
       purpose,
     )
+  const hasComputePlatform = (): boolean =>
+    parts.hasComputePlatform ??
+    (groups.some(({ executors }) => executors.includes('dc')) ||
+      workers.live().some(({ queues }) => queues.includes(topology.executorQueue('dc'))))
   const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy, basePath }
   return createApi(
     { ...pipeline, store, history, topology, observeRequest: httpMeter(metrics) },
@@ -112,7 +116,7 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
       },
       schedules: submitting,
       datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
-      algorithms: { algorithms },
+      algorithms: { algorithms, hasComputePlatform },
       models: {
         ...submitting,
         ...coding,

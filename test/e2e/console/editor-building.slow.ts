@@ -53,7 +53,7 @@ test('a DAG is built with the keyboard, published and run', async () => {
 
   await add('read file', 'Read file')
   // Typing chooses among what is there already.
-  await page.getByRole('option', { name: 'credit (40)' }).waitFor({ state: 'attached' })
+  await page.getByRole('option', { name: 'credit', exact: true }).waitFor({ state: 'attached' })
   await fillIn('Read file', 'Data set', 'credit')
   await add('split', 'Split data')
   await add('logistic binary', 'Logistic regression')
@@ -73,8 +73,8 @@ test('a DAG is built with the keyboard, published and run', async () => {
   // It has the held-out rows already. The sample DAG passes them through the other trainer.
   await choose('c', 'boosted', 1)
   await onCanvas('Predict')
-  await add('evaluate binary', 'Evaluate (binary)')
-  await fillIn('Evaluate (binary)', 'Label column', 'next_month')
+  await add('evaluate binary', 'Evaluate')
+  await fillIn('Evaluate', 'Label column', 'next_month')
   await page.getByRole('button', { name: 'No problems' }).waitFor()
   expect(await console.findings()).toEqual([])
 

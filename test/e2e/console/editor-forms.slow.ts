@@ -153,7 +153,7 @@ test('a second source stands beside the first with its id, a nameless row is an 
   const topOf = (id: string) => node(id).evaluate(({ style }) => new DOMMatrix(style.transform).f)
   await button('Operators').click()
   await button('Read file').click()
-  await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'credit (40)' })
+  await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'credit' })
   expect(await topOf('read_file')).toBe(await topOf('read'))
 
   await node('monthly').click()

@@ -67,7 +67,7 @@ test('a pipeline with SQL, one-hot and a search shows its mistakes at their fiel
   const isClean = (): Promise<void> => button(page, 'No problems').waitFor()
 
   await add('Read file')
-  await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'titanic (1)' })
+  await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'titanic' })
   await add('SQL')
   await query(page).fill('SELECT survived, sex, pclass, fare FROM titanic WHERE fare IS NOT NULL')
   await form

@@ -199,7 +199,7 @@ test('the editor shows a wrong column at its field, fixes it, shows the rows, an
   await page.getByRole('button', { name: 'Preview', exact: true }).click()
   await page.getByRole('columnheader', { name: 'MARRIAGE_3' }).waitFor()
   await page.getByRole('button', { name: /^In: / }).click()
-  await page.getByRole('columnheader', { name: 'years float64' }).waitFor()
+  await page.getByRole('columnheader', { name: 'years number' }).waitFor()
 
   const previews: string[] = []
   page.on('request', (request) => request.url().includes('/validate/data') && previews.push(request.url()))

@@ -60,6 +60,7 @@ export async function buildPlatformServices(
     logger,
     clock,
     metrics,
+    ...(config.amqpUrl === null && { hasComputePlatform: config.platforms !== null }),
   }
   // Schedules and retries must go where the imported tasks are served.
   const brokerUrl =

@@ -33,6 +33,7 @@ type GivenPart =
   | 'clock'
   | 'metrics'
   | 'hasWorker'
+  | 'hasComputePlatform'
   | 'isOnDemand'
 
 /** Settings reach a scheduler in this one way, whether it has a process of its own or shares one with a worker. */

@@ -7,6 +7,7 @@ import { defineRoute, type Route } from '../http/route.ts'
 
 export interface AlgorithmDeps {
   readonly algorithms: AlgorithmCatalog
+  readonly hasComputePlatform: () => boolean
 }
 
 const exampleAlgorithm = {
@@ -35,7 +36,7 @@ export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
       Algorithm: exampleAlgorithm,
       AlgorithmList: { items: [exampleAlgorithm], port_coercions: portCoercions },
     },
-    handle: ({ query }, { algorithms }) => ({
+    handle: ({ query }, { algorithms, hasComputePlatform }) => ({
       status: 200,
       body: {
         items: algorithms
@@ -43,6 +44,7 @@ export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
           .filter((manifest) => query.all || !manifest.hidden)
           .map((manifest) => ({ ...manifest, plain_name: algorithms.plainName(manifest.algo_name) })),
         port_coercions: portCoercions,
+        has_compute_platform: hasComputePlatform(),
       },
     }),
   }),

@@ -21,3 +21,7 @@ export function useAlgorithmName(): (manifest: AlgorithmManifest) => string {
   const { i18n } = useTranslation()
   return i18n.language === 'zh' ? chineseName : englishName
 }
+
+/** Whether the algorithms that need a compute platform can run in this installation. */
+export const useHasCluster = (): boolean =>
+  useRead(requests.listAlgorithms({ all: true })).data?.has_compute_platform !== false

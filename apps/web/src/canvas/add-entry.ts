@@ -1,10 +1,12 @@
 import { plainName } from '../api/algorithm-names.ts'
-import { isPythonStep } from '@celeriac/dag'
+import type { JsonObject } from '@celeriac/core'
+import { isPythonStep, type AlgorithmManifest } from '@celeriac/dag'
 import { addedOperators, addOperator, moveOperators } from '../document/commands/index.ts'
 import { manifestOf, type DagDocument, type Edge, type Point } from '../document/document.ts'
 import { reachedFrom } from '../document/ports.ts'
 import { operatorSize } from '../graph/graph-data.ts'
-import { wireAdded, type Place } from './add-wiring.ts'
+import type { Output } from './add-sources.ts'
+import { wireAdded, wireThrough, type Place } from './add-wiring.ts'
 import type { Editor } from './editor-state.ts'
 import { starterCode } from '../steps/step-files.ts'
 import { findTopmost, FreeSpace, rowStep } from './missing-places.ts'
@@ -64,6 +66,39 @@ export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { a
     view.reveal(box)
     view.focus(id)
   }
+}
+
+interface Insertion {
+  readonly params: JsonObject
+  readonly from: Output
+  /** The edges from that output that will pass through the new operator. */
+  readonly edges: readonly Edge[]
+}
+
+/** Adds an operator that changes a table on its way, in one step of the history, and opens its form. */
+export function insertEntry(
+  editor: Editor,
+  manifest: AlgorithmManifest,
+  { params, from, edges }: Insertion,
+): void {
+  const { document: written, places } = editor.store.getState()
+  let document = moveOperators(written, { ids: places.keys(), by: { x: 0, y: 0 }, shownAt: places })
+  const placeOf = (id: string): Point | undefined => document.operators.get(id)?.at ?? undefined
+  for (const edge of edges) document = gapIn(document, edge, placeOf)?.document ?? document
+  const { x, y } = placeOf(from.operator) ?? middleOf(editor)
+  const after = addOperator(document, {
+    what: { algorithm: plainName(manifest) },
+    params,
+    title: editor.host.nameOf({ kind: 'algorithm', manifest }),
+    at: new FreeSpace(document).claim({ x, y: y + step.y }),
+  })
+  const [id] = addedOperators(document, after)
+  if (id === undefined) return
+  editor.change(() => wireThrough(after, { id, from, edges }))
+  editor.select([id])
+  const box = boxOf(editor, id)
+  if (box !== null) editor.host.view()?.reveal(box)
+  editor.host.openForm()
 }
 
 /** Room between the ends of an edge: what comes after it moves down. */

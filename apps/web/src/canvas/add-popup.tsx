@@ -1,6 +1,6 @@
 import { useCallback, useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useAlgorithms } from '../api/algorithms.ts'
+import { useAlgorithms, useHasCluster } from '../api/algorithms.ts'
 import { chooseOperatorIcon } from '../ui/operator-icon.tsx'
 import { addEntry } from './add-entry.ts'
 import { appliesModel, isTrainingPart, listLikelyNext, manifestIn } from './add-sources.ts'
@@ -14,6 +14,7 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
   const { t } = useTranslation(['editor', 'forms'])
   const editor = useEditor()
   const algorithms = useAlgorithms()
+  const hasCluster = useHasCluster()
   const textOf = useEntryText()
   const advise = useAdvice()
   const { from, into } = popup
@@ -51,7 +52,7 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
   const isTraining = from?.side === 'out' && wanted.takes === 'Table' && isTrainingPart(graph, from)
   const find = useCallback(
     (search: string): readonly Found[] =>
-      findEntries(algorithms, { search, wanted }).map((entry): Found => {
+      findEntries(algorithms, { search, wanted, hasCluster }).map((entry): Found => {
         const { name, about, category } = textOf(entry)
         const texts =
           entry.kind === 'task'
@@ -64,7 +65,7 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
         const icon = chooseOperatorIcon({ manifest: manifestOfEntry(entry), category })
         return { id, ...texts, about, description, icon, tone: category, act }
       }),
-    [algorithms, wanted, isTraining, editor, popup, textOf, t],
+    [algorithms, wanted, hasCluster, isTraining, editor, popup, textOf, t],
   )
   return (
     <SearchPopup

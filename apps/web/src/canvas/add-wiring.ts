@@ -48,6 +48,19 @@ export function wireAdded(
   return follow({ document, manifests }, id, anchor)
 }
 
+/** Feeds the operator from an output, and lets the edges that started there start at the operator. */
+export function wireThrough(
+  document: DagDocument,
+  { id, from, edges }: { readonly id: string; readonly from: Output; readonly edges: readonly Edge[] },
+): DagDocument {
+  const feeding = { source: from.operator, sourcePort: from.index, target: id, targetPort: 0 }
+  return [feeding, ...edges.map((edge) => ({ ...edge, source: id, sourcePort: 0 }))].reduce(
+    // The old edges are gone, so any other edge at the same input must stay.
+    (wired, edge) => connect(wired, { edge, isMultiple: true }),
+    disconnect(document, edges),
+  )
+}
+
 function follow(graph: Graph, id: string, anchor: string): DagDocument {
   const { document, manifests } = graph
   const fit = firstFit(document, manifests, { source: anchor, target: id })

@@ -88,22 +88,25 @@ export function OperatorPanel({
   const others = [...faults].flatMap(([field, about]) =>
     manifest?.params.properties[field] !== undefined || settings.has(field) ? [] : about,
   )
+  const about = i18n.language === 'zh' ? manifest?.cn_description : manifest?.description
   const choices = () => referenceChoices(document, id)
   const change = (setting: OperatorSetting, value: JsonValue | undefined): void =>
     editor.change((now) => setSetting(now, { ids: [id], setting, value }), `${id} ${setting}`)
   return (
     <section className={styles['panel']} aria-label={t('panel.title', { name: titles.operator(id) })}>
       <header>
-        <h2>{titles.operator(id)}</h2>
+        <div className={styles['run']}>
+          <h2>{titles.operator(id)}</h2>
+          <CommandButton id="runThis" icon={Play} />
+          <CommandButton id="runToHere" icon={FastForward} />
+        </div>
         {what !== titles.operator(id) && <p title={algoName ?? ''}>{what}</p>}
         {manifest !== undefined && (
-          <p className="hint">{i18n.language === 'zh' ? manifest.cn_description : manifest.description}</p>
+          <p className={styles['about']} title={about}>
+            {about}
+          </p>
         )}
       </header>
-      <div className={styles['run']}>
-        <CommandButton id="runThis" icon={Play} />
-        <CommandButton id="runToHere" icon={FastForward} />
-      </div>
       <FaultLines faults={others} />
       <Tabs
         label={t('panel.parts')}

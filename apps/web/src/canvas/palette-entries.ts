@@ -86,7 +86,11 @@ function suits(entry: PaletteEntry, { takes, gives }: Wanted): boolean {
 /** What matches best comes first; without a search all, by category. */
 export function findEntries(
   algorithms: Algorithms,
-  { search, wanted = {} }: { readonly search: string; readonly wanted?: Wanted },
+  {
+    search,
+    wanted = {},
+    hasCluster = true,
+  }: { readonly search: string; readonly wanted?: Wanted; readonly hasCluster?: boolean },
 ): readonly PaletteEntry[] {
   const words = splitWords(search)
   const { likely = [] } = wanted
@@ -101,6 +105,7 @@ export function findEntries(
     Number(entry.kind === 'algorithm' && isOnSpark(entry.manifest))
   const all = [...algorithms.values()]
     .filter(({ hidden, palette }) => !hidden && !palette?.hidden)
+    .filter(({ executor }) => hasCluster || executor !== 'dc')
     .filter(({ algo_name: name }) => !Object.values(flowAlgorithms).includes(name))
     .map((manifest): PaletteEntry => ({ kind: 'algorithm', manifest }))
   // Who types `reports.tell` means the task of this name.

@@ -2,7 +2,7 @@ import { algorithmCategories } from '@celeriac/dag'
 import { useCallback, useMemo, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { isOnSpark } from '../api/algorithm-names.ts'
-import { useAlgorithmName, type Algorithms } from '../api/algorithms.ts'
+import { useAlgorithmName, useHasCluster, type Algorithms } from '../api/algorithms.ts'
 import { OperatorIcon } from '../ui/operator-icon.tsx'
 import { findEntries, idOfEntry, manifestOfEntry, type PaletteEntry } from './palette-entries.ts'
 import { findAdvice } from './palette-words.ts'
@@ -27,7 +27,11 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
   const { t } = useTranslation('editor')
   const [search, setSearch] = useState('')
   const frame = useRef<HTMLDivElement>(null)
-  const entries = useMemo(() => findEntries(algorithms, { search }), [algorithms, search])
+  const hasCluster = useHasCluster()
+  const entries = useMemo(
+    () => findEntries(algorithms, { search, hasCluster }),
+    [algorithms, search, hasCluster],
+  )
   const groups = [...algorithmCategories, 'flow' as const, 'task' as const, 'spark' as const]
     .map((category) => ({
       category,
@@ -148,7 +152,9 @@ export function useEntryText() {
 /** Says how to do what was searched for, if that needs no operator. */
 export function useAdvice(): (search: string) => string | undefined {
   const { t } = useTranslation('forms')
+  const hasCluster = useHasCluster()
   return (search) => {
+    if (!hasCluster && /spark/i.test(search)) return t('advice.spark')
     const topic = findAdvice(search)
     return topic && t(`advice.${topic}`)
   }

@@ -1,7 +1,9 @@
+import { spellManifest } from '@celeriac/dag'
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { manifestOf, type DagDocument } from '../document/document.ts'
+import { titleIn } from '../forms/value-shape.ts'
 import { labelPort, titleOf } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
 import { useEditor } from './editor-state.ts'
@@ -12,6 +14,8 @@ export interface Titles {
   /** Adds the id if another operator has the same title. */
   readonly distinct: (id: string) => string
   readonly port: (place: PortPlace) => string
+  /** Undefined if the operator's algorithm has no such parameter. */
+  readonly param: (id: string, name: string) => string | undefined
 }
 
 /** Shared by all callers, because the list view has one for each input. */
@@ -50,6 +54,14 @@ export function useTitles(): Titles {
       distinct(id) {
         const title = readTitle(id)
         return (countTitles().get(title) ?? 0) > 1 ? `${title} (${id})` : title
+      },
+      param(id, name) {
+        const { operator, manifest } = of(id)
+        const spec =
+          operator &&
+          manifest &&
+          spellManifest(manifest, operator.algoName ?? '', operator.params).params.properties[name]
+        return (spec && titleIn(spec, i18n.language)) ?? undefined
       },
       port({ operator, side, index }) {
         const port = of(operator).manifest?.[side === 'in' ? 'inputs' : 'outputs'][index]

@@ -24,6 +24,17 @@ const hints: readonly (readonly [RegExp, JsonObject])[] = [
   [/^split_data\.split_type$/, { 'x-choices': 'split' }],
   [/^standardize\.ddof$/, { 'x-choices': 'ddof' }],
   [/^join\.keys$/, { 'x-paired-with': 'right_keys' }],
+  [/^join\.how$/, { 'x-choices': 'join' }],
+  [/^flag_rows\.op$/, { 'x-choices': 'op' }],
+  [/^flag_rows\.value$/, { 'x-cell-of': true }],
+  [/^trim_text\.case$/, { 'x-choices': 'case' }],
+  [/^filter\.match$/, { 'x-choices': 'match' }],
+  [/^(?:load|monitor)_model\.model$/, { 'x-model': 'version' }],
+  [/^read_predictions\.model$/, { 'x-model': 'name' }],
+  [
+    /^write_dataset\.id$/,
+    { format: 'dataset-id', title: 'Or replace a data set', 'x-cn-title': '或替换现有数据集' },
+  ],
   [/^param_search\.(?:method|trials|metric)$/, prominent],
 ]
 

@@ -7,7 +7,10 @@ import type { Previewed } from '../preview/preview-state.ts'
 import { currentPreview } from '../preview/same-work.ts'
 import { pickDataset } from '../learn/pick-dataset.ts'
 
-export type ColumnChoice = PortColumn
+export interface ColumnChoice extends PortColumn {
+  /** `nulls` was counted at this very input. Otherwise rows may have been dropped or repeated since. */
+  readonly isCounted?: boolean
+}
 
 export interface InputColumns {
   readonly columns: readonly ColumnChoice[]
@@ -54,15 +57,19 @@ export function findInputColumns(known: ColumnSources, operator: string, port: n
   const dataset = pickDataset(datasets, whole?.datasetId)
   const traced = whole && dataset && columnsAfter(whole, dataset.columns)
   const trail = trailBack(graph, source, (output) => observe(known, output))
-  if (trail === null) return traced ? { columns: traced.columns, isGuess: !traced.isExact } : null
+  const isRead = source !== undefined && graph.manifestOf(source.operator)?.inputs.length === 0
+  const isSeen = source !== undefined && observe(known, source)?.isGuess === false
+  const ofDataset = traced?.columns.map((column) => ({ ...column, isCounted: isRead })) ?? []
+  if (trail === null) return traced ? { columns: ofDataset, isGuess: !traced.isExact } : null
   const { columns, isExact } = columnsAfter(trail, trail.start.columns)
   const isGuess = trail.start.isGuess || !isExact
-  if (isGuess && traced?.isExact === true) return { columns: traced.columns, isGuess: false }
+  if (isGuess && traced?.isExact === true) return { columns: ofDataset, isGuess: false }
   const tracedNulls = new Map(traced?.columns.map(({ name, nulls }) => [name, nulls]))
   return {
     columns: columns.map((column) => ({
       ...column,
       nulls: column.nulls ?? tracedNulls.get(column.name) ?? null,
+      isCounted: column.nulls === null ? isRead : isSeen,
     })),
     isGuess,
   }

@@ -1,6 +1,7 @@
 import { X } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { useTypeName } from '../table/type-names.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import type { ColumnChoice } from './columns-at.ts'
@@ -88,6 +89,7 @@ const shownColumns = 300
 function ColumnsDialog({ title, value, known, onChange, onClose }: ColumnsDialogProps) {
   const { t } = useTranslation('editor')
   const { t: common } = useTranslation()
+  const typeName = useTypeName()
   const [chosen, setChosen] = useState(value)
   const [search, setSearch] = useState('')
   const all = [
@@ -198,7 +200,7 @@ function ColumnsDialog({ title, value, known, onChange, onClose }: ColumnsDialog
           </span>
         </div>
         <div className={styles['columns']} role="group" aria-label={title}>
-          {found.slice(0, shownColumns).map(({ name, type, nulls }) => (
+          {found.slice(0, shownColumns).map(({ name, type, nulls, isCounted }) => (
             <label key={name}>
               <input
                 type="checkbox"
@@ -207,8 +209,13 @@ function ColumnsDialog({ title, value, known, onChange, onClose }: ColumnsDialog
               />
               {name}
               <small>
-                {type ?? t('columns.typed')}
-                {nulls !== null && nulls > 0 && ` · ${t('columns.nulls', { count: nulls })}`}
+                {type === null
+                  ? known?.some((column) => column.name === name) !== true && t('columns.typed')
+                  : typeName(type)}
+                {isCounted === true &&
+                  nulls !== null &&
+                  nulls > 0 &&
+                  ` · ${t('columns.nulls', { count: nulls })}`}
               </small>
             </label>
           ))}

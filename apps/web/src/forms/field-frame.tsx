@@ -1,6 +1,6 @@
 import { ExactNumber, type JsonObject, type JsonValue } from '@celeriac/core'
 import { CircleHelp, RotateCcw } from 'lucide-react'
-import { useContext, useId, type ReactNode } from 'react'
+import { useContext, useId, useState, type FocusEvent, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { EditorContext } from '../canvas/editor-state.ts'
 import { IconButton } from '../ui/button.tsx'
@@ -16,6 +16,8 @@ export interface FieldFault {
   /** The place inside a text of code, counted from 1. */
   readonly position?: { readonly line: number; readonly column?: number } | undefined
   readonly isWarning?: boolean
+  /** Nothing was entered. That is a hint until the field has been left, and then an error. */
+  readonly isUnfilled?: boolean
   readonly fix?: { readonly label: string; readonly act: () => void } | null
 }
 
@@ -61,18 +63,31 @@ export interface ControlNames {
   readonly 'aria-invalid': boolean | undefined
 }
 
+/** Whether the focus has left the element that gets the returned blur handler. */
+export function useLeaving(): readonly [boolean, (event: FocusEvent) => void] {
+  const [wasLeft, setLeft] = useState(false)
+  return [
+    wasLeft,
+    ({ currentTarget, relatedTarget }) => setLeft(wasLeft || !currentTarget.contains(relatedTarget)),
+  ]
+}
+
 /** Name, explanation and problems around one control. */
 export function FieldFrame(props: FieldFrameProps) {
   const { label, description, isRequired = false, onReset, actions, faults = [], children } = props
   const { t } = useTranslation('editor')
   const id = useId()
   const editor = useContext(EditorContext)
-  const isInvalid = faults.some(({ isWarning }) => isWarning !== true)
+  const [wasLeft, onBlur] = useLeaving()
+  const isInvalid = faults.some(
+    ({ isWarning, isUnfilled }) => isWarning !== true && (wasLeft || isUnfilled !== true),
+  )
   return (
     <div
       className={styles['field']}
       role="group"
       aria-labelledby={`${id}-label`}
+      onBlur={onBlur}
       onFocus={() => editor?.session.endBurst()}
       // Some browsers do not focus what is clicked, and each choice is a step of its own.
       onChangeCapture={({ target }) =>
@@ -107,16 +122,26 @@ export function FieldFrame(props: FieldFrameProps) {
       </DraftScope>
       <div id={`${id}-more`}>
         <span className="unseen">{description}</span>
-        <FaultLines faults={faults} />
+        <FaultLines faults={faults} wasLeft={wasLeft} />
       </div>
     </div>
   )
 }
 
 /** Sentences about a value, each with its suggestion one click away. */
-export const FaultLines = ({ faults }: { readonly faults: readonly FieldFault[] }) =>
-  faults.map(({ message, isWarning, fix }, index) => (
-    <p key={index} className={styles['fault']} data-tone={isWarning === true ? 'warn' : 'bad'}>
+export const FaultLines = ({
+  faults,
+  wasLeft = false,
+}: {
+  readonly faults: readonly FieldFault[]
+  readonly wasLeft?: boolean
+}) =>
+  faults.map(({ message, isWarning, isUnfilled, fix }, index) => (
+    <p
+      key={index}
+      className={styles['fault']}
+      data-tone={isUnfilled === true && !wasLeft ? 'idle' : isWarning === true ? 'warn' : 'bad'}
+    >
       {message}{' '}
       {fix !== null && fix !== undefined && (
         <button type="button" onClick={fix.act}>

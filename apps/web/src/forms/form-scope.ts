@@ -1,6 +1,7 @@
 import type { JsonObject } from '@celeriac/core'
 import { createContext } from 'react'
 import type { Algorithms } from '../api/algorithms.ts'
+import type { PreviewTable } from '../preview/preview-state.ts'
 import type { ColumnChoice } from './columns-at.ts'
 
 export interface FormInput {
@@ -17,6 +18,8 @@ export interface FormScope {
   readonly inputs: readonly FormInput[]
   /** The columns of the first input, or of the data set that the operator reads. */
   readonly columns: readonly ColumnChoice[] | null
+  /** The first rows of the first input, whose values are suggested. */
+  readonly sample?: PreviewTable | undefined
   readonly params: JsonObject
   readonly algorithms: Algorithms
   /** A disabled fieldset does not reach code editors, so they read this. */

@@ -1,7 +1,7 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
 import { isPythonStep, type AlgorithmManifest } from '@celeriac/dag'
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
 import { useAlgorithms } from '../api/algorithms.ts'
 import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
@@ -11,6 +11,7 @@ import panel from '../canvas/operator-panel.module.css'
 import { useTitles } from '../canvas/titles.ts'
 import { keepRunReferences, setParam, setSetting, type OperatorSetting } from '../document/commands/index.ts'
 import type { DagDocument, Operator } from '../document/document.ts'
+import { findInputTable } from '../preview/column-changes.ts'
 import { usePreviewed } from '../preview/preview-state.ts'
 import { StepForm } from '../steps/step-form.tsx'
 import { findInputColumns } from './columns-at.ts'
@@ -57,6 +58,15 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
   const onChange = (name: string, value: JsonValue | undefined, field = name): void =>
     change(field, value, (now) => setParam(now, { id, name, value }))
   const shared = { faults, onChange }
+  // Inputs come first only if one lacks its edge. They keep their place while the form is open.
+  const [needsWiring] = useState(
+    () =>
+      manifest?.inputs.some(({ required, index }) => required && scope.inputs[index]?.source === null) ===
+      true,
+  )
+  const inputs = manifest !== undefined && manifest.inputs.length > 0 && (
+    <OperatorInputs operator={id} manifest={manifest} />
+  )
   return (
     <DraftForm name={`operator ${id}`} operator={id}>
       <FormScopeContext value={scope}>
@@ -65,9 +75,7 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
             <StepForm {...shared} {...{ dag, operator, manifest, datasets }} />
           ) : (
             <fieldset disabled={scope.isOff} className={panel['fields']}>
-              {manifest !== undefined && manifest.inputs.length > 0 && (
-                <OperatorInputs operator={id} manifest={manifest} />
-              )}
+              {needsWiring && inputs}
               <GuessNote />
               {taskName !== null && <TaskForm {...{ operator, faults }} onChange={changeSetting} />}
               {flow !== null && manifest !== undefined && (
@@ -80,6 +88,7 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
                   {...{ manifest, params, datasets }}
                 />
               )}
+              {!needsWiring && inputs}
             </fieldset>
           )}
         </ReferenceChoicesContext>
@@ -111,6 +120,7 @@ function useScope(
       }
     })
     const own = pickDataset(datasets, params['dataset'] ?? params['data_id'])
-    return { inputs, columns: own?.columns ?? inputs[0]?.columns ?? null, params, algorithms, isOff }
+    const sample = findInputTable(previewed, document, id)
+    return { inputs, sample, columns: own?.columns ?? inputs[0]?.columns ?? null, params, algorithms, isOff }
   }, [id, params, manifest, document, algorithms, datasets, previewed, tried, titles, isOff])
 }

@@ -12,6 +12,7 @@ import { ConnectionInput } from './connection-input.tsx'
 import { useDraft } from './drafts.tsx'
 import { faultsOutsideRows, FieldFrame, type FieldFault } from './field-frame.tsx'
 import { FormScopeContext } from './form-scope.ts'
+import { ModelSelect } from './model-select.tsx'
 import { kindOf, showValue, type ParamKind } from './param-kind.ts'
 import { anyTypes, isReference, readTyped, showTyped } from './read-typed.ts'
 import { ReferenceChoicesContext } from './reference-choices.ts'
@@ -19,7 +20,7 @@ import { TrainerParams, TrainerSelect } from './trainer-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
 import { ValueInput } from './value-input.tsx'
 import type { ValueInputProps } from './value-props.ts'
-import { canShow, titleIn } from './value-shape.ts'
+import { canShow, classifyDefault, titleIn } from './value-shape.ts'
 import { pickDataset } from '../learn/pick-dataset.ts'
 
 export interface ParamFieldProps {
@@ -117,39 +118,38 @@ export function ParamField(props: ParamFieldProps) {
 }
 
 function Control({
-  name,
   spec,
   isRequired,
   datasets = [],
   onChangeOther,
   input,
 }: ParamFieldProps & { input: ValueInputProps }) {
-  const { t } = useTranslation('editor')
+  const { t } = useTranslation(['editor', 'forms'])
   const { columns } = useContext(FormScopeContext)
   const { label, names, value, onChange } = input
   const isAutomatic = spec['default'] === null && isRequired !== true
   if (spec['x-connection'] === true)
     return <ConnectionInput {...names} value={value ?? undefined} show={showValue} onChange={onChange} />
   const kind = kindOf(spec)
+  if (kind === 'model') return <ModelSelect {...input} />
   if (kind === 'trainer') return <TrainerSelect {...input} />
   if (kind === 'trainerParams') return <TrainerParams {...input} onChangeOther={onChangeOther} />
   if (kind === 'dataset') {
     const chosen = pickDataset(datasets, value)
     const choices = datasets.map(({ id, name }) => ({
       value: id === chosen?.id ? (value ?? id) : id,
-      label: `${name ?? id} (${id})`,
+      label: datasets.some((other) => other.id !== id && other.name === name) ? `${name} (${id})` : name,
     }))
     return <ChoiceSelect {...{ names, value, choices, onChange }} standard={spec['default']} />
   }
+  const empty = classifyDefault(spec)
   if (kind === 'columns')
     return (
       <ColumnsField
         {...{ label, names }}
         value={isList(value) ? value.map(showValue) : null}
         known={columns}
-        placeholder={
-          isAutomatic && !/^(?:exclude|drop)/.test(name) ? t('form.automaticColumns') : t('columns.choose')
-        }
+        placeholder={isAutomatic && empty !== 'unset' ? t(`forms:empty.${empty}`) : t('columns.choose')}
         onChange={(chosen) => onChange(chosen.length === 0 && spec['default'] === null ? undefined : chosen)}
       />
     )

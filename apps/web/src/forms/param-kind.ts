@@ -5,11 +5,12 @@ import { readTyped, Unreadable } from './read-typed.ts'
 import { shapeOf, type Shape } from './value-shape.ts'
 
 /** The shape of a parameter's schema, or one of the controls that need to know the installation. `any` is a JSON box. */
-export type ParamKind = Shape | 'dataset' | 'columns' | 'trainer' | 'trainerParams'
+export type ParamKind = Shape | 'dataset' | 'model' | 'columns' | 'trainer' | 'trainerParams'
 
 export function kindOf(spec: ParamSpec): ParamKind {
   const shape = shapeOf(spec)
   if (spec['format'] === 'dataset-id') return 'dataset'
+  if (spec['x-model'] !== undefined) return 'model'
   if (spec['x-algorithm'] === true) return 'trainer'
   if (spec['x-params-of'] !== undefined) return 'trainerParams'
   if (spec['x-arguments'] === true) return 'list'

@@ -7,6 +7,7 @@ import type { Operator } from '../document/document.ts'
 import { flowPath } from '../document/flow-operators.ts'
 import { problemText } from '../text/server-text.ts'
 import type { FieldFault } from './field-frame.tsx'
+import { describeAtField, findPrompt } from './problem-words.ts'
 
 export type FaultsByField = ReadonlyMap<string, readonly FieldFault[]>
 
@@ -43,7 +44,11 @@ export function useFaults(operator: Operator | null): FaultsByField {
       const [field = '', ...below] = operator === null ? stepsOf(problem.path) : placeIn(operator, problem)
       const fixed = text === null ? null : withSuggestion(text, problem)
       const fault: FieldFault = {
-        message: problemText({ ...problem, message: problem.message.replace(/^\w+: /, '') }),
+        message:
+          operator === null
+            ? problemText({ ...problem, message: problem.message.replace(/^\w+: /, '') })
+            : describeAtField(problem),
+        isUnfilled: operator !== null && findPrompt(problem) !== undefined,
         below: below.length === 0 && problem.key !== undefined ? [problem.key] : below,
         position: problem.position,
         isWarning: problem.severity === 'warning',

@@ -140,3 +140,12 @@ export const takesNoValue = (schema: JsonObject): boolean => typesWithoutNull(sc
 
 export const titleIn = (schema: JsonObject, language: string): string | null =>
   (language === 'zh' ? textIn(schema['x-cn-title']) : null) ?? textIn(schema['title'])
+
+/** Names the meaning of an empty field. Manifests state it in the description, as in "Null: all text columns". */
+export function classifyDefault(schema: JsonObject): 'unset' | 'automatic' | 'all' | 'suitable' {
+  const [, meaning] = /\b[Nn]ull\b:? (.+)/.exec(textIn(schema['description']) ?? '') ?? []
+  if (meaning === undefined || /^(no|none|nothing|never)\b/.test(meaning)) return 'unset'
+  if (schema['x-columns'] !== true || shapeOf(schema) !== 'scalars') return 'automatic'
+  if (/^all( columns)?(\.| \()/.test(meaning)) return 'all'
+  return /\b(all|every)\b/.test(meaning) ? 'suitable' : 'automatic'
+}

@@ -1,5 +1,9 @@
+import { shortName } from '../api/algorithm-names.ts'
 import { placePort, toCanvas } from './geometry.ts'
 import type { GraphData, GraphOperator, GraphPort } from './graph-data.ts'
+
+/** These learn nothing from their rows, so their transform ports are drawn only once they are wired, in a form or in YAML. */
+const unfitted = new Set(['derive', 'replace_values', 'trim_text', 'split_column', 'flag_rows'])
 
 /**
  * Marks the optional ports that have no edge, and draws inputs of different types in the order of their sources, so that
@@ -34,6 +38,8 @@ export function arrangePorts({ operators, edges }: GraphData): GraphOperator[] {
       inputs.filter((port) => findSource(port) !== undefined).map(({ types }) => types[0]),
     )
     if (wiredTypes.size === inputs.length) inputs.sort((a, b) => (findSource(a) ?? 0) - (findSource(b) ?? 0))
-    return { ...operator, inputs, outputs }
+    const isDrawn = ({ isSpare }: GraphPort): boolean =>
+      isSpare !== true || !unfitted.has(shortName(manifest?.algo_name ?? ''))
+    return { ...operator, inputs: inputs.filter(isDrawn), outputs: outputs.filter(isDrawn) }
   })
 }

@@ -30,10 +30,13 @@ const mainParams = new Map(
     read_file: ['uri'],
     read_jdbc: ['connection', 'table', 'query'],
     read_sql: ['connection', 'query'],
+    replace_values: ['column', 'replacements'],
     run: ['dag'],
     scale: ['method', 'columns'],
     select_columns: ['include'],
     sort: ['by'],
+    split_column: ['column', 'into'],
+    trim_text: ['columns'],
     sql: ['query'],
     wait: ['for'],
     wait_file: ['file', 'path'],
@@ -50,7 +53,13 @@ const maxLength = 160
 function formatValue(value: JsonValue | undefined): string {
   if (isList(value))
     return value
-      .map((item) => (isObject(item) ? Object.values(item).map(formatValue).join(' ') : formatValue(item)))
+      .map((item) =>
+        isObject(item)
+          ? Object.values(item)
+              .map(formatValue)
+              .join('from' in item ? ' → ' : ' ')
+          : formatValue(item),
+      )
       .join(', ')
   if (!isObject(value)) return String(value ?? '')
   return Object.entries(value)
@@ -105,6 +114,8 @@ function listSettings(
     const share = given === null || findKey('ext1') === 'test' ? given : 1 - given
     if (share !== null) return [t('heldOut', { percent: Number((share * 100).toPrecision(6)) })]
   }
+  if (kind === 'flag_rows')
+    return [formatValue(read('name')), ['column', 'op', 'value'].map(read).map(formatValue).join(' ').trim()]
   const code = textIn(params['code'])
   const mainNames = mainParams.get(kind) ?? []
   const main = mainNames.map((name) => formatValue(read(name)))

@@ -22,13 +22,16 @@ export function useFirstView({ view, operators, selected, start, hasSize }: Firs
   useEffect(() => {
     if (!hasSize || !isFilled) return
     const place = (): string => JSON.stringify(view.current())
+    const only = selected.size === 1 ? operators.find(({ id }) => selected.has(id)) : undefined
+    const wasLegible = placed.current !== null && view.current().scale >= 0.5
     if (placed.current !== null && placed.current !== place() && !view.isFitted()) {
-      const only = selected.size === 1 ? operators.find(({ id }) => selected.has(id)) : undefined
       if (only !== undefined) view.reveal(only)
       return
     }
     if (start === undefined) view.fit(operators)
     else start(view)
+    // Above an open table, a long DAG fits only at a size that nobody can read.
+    if (wasLegible && only !== undefined) view.reveal(only)
     placed.current = place()
     // What changes later in the graph does not move the view.
     // oxlint-disable-next-line react/exhaustive-deps

@@ -4,13 +4,14 @@ import { useEditorState } from '../canvas/editor-state.ts'
 import { useTitles } from '../canvas/titles.ts'
 import { Tag } from '../learn/tag.tsx'
 import { valueText } from '../run/parameters.ts'
+import { putLeadingFirst, type ColumnTools } from '../table/column-tools.ts'
+import { useTypeName } from '../table/type-names.ts'
 import { useFormats } from '../ui/format.tsx'
 import { Table } from '../ui/table.tsx'
-import { usePreviewed, type OperatorPreview } from './preview-state.ts'
+import { useColumnTools } from './column-tools.tsx'
+import { usePreviewed, type PreviewTable } from './preview-state.ts'
 import styles from './preview.module.css'
 import { currentPreview } from './same-work.ts'
-
-type Output = OperatorPreview['view']['outputs'][number]
 
 export interface PortTablesProps {
   readonly operator: string
@@ -33,21 +34,28 @@ export function PortTables({ operator, actions, children }: PortTablesProps) {
   const titles = useTitles()
   const document = useEditorState((state) => state.document)
   const previewed = usePreviewed()
+  const toolsAt = useColumnTools(operator)
   const [wish, setWish] = useState<string | null>(null)
-  const tablesOf = (id: string): Output[] =>
+  const tablesOf = (id: string): PreviewTable[] =>
     currentPreview(previewed, document, id)?.outputs.filter(({ columns }) => columns !== null) ?? []
   const inputs = document.edges
     .filter(({ target }) => target === operator)
     .toSorted((a, b) => (a.targetPort ?? 0) - (b.targetPort ?? 0))
-    .flatMap(({ source, sourcePort, targetPort }) =>
-      tablesOf(source)
-        .filter(({ port }) => port === sourcePort)
-        .map((table) => ({ side: 'in' as const, index: targetPort ?? 0, table })),
+    .flatMap((edge) =>
+      tablesOf(edge.source)
+        .filter(({ port }) => port === edge.sourcePort)
+        .map((table) => ({ side: 'in' as const, index: edge.targetPort ?? 0, place: edge, table })),
     )
-  const outputs = tablesOf(operator).map((table) => ({ side: 'out' as const, index: table.port, table }))
-  const ports = [...inputs, ...outputs].map(({ side, index, table }) => ({
+  const outputs = tablesOf(operator).map((table) => ({
+    side: 'out' as const,
+    index: table.port,
+    place: table.port,
+    table,
+  }))
+  const ports = [...inputs, ...outputs].map(({ side, index, place, table }) => ({
     key: `${side} ${index}`,
     title: t(side === 'in' ? 'input' : 'output', { name: titles.port({ operator, side, index }) }),
+    place,
     table,
   }))
   const chosen = ports.find(({ key }) => key === wish) ?? ports[inputs.length] ?? ports[0]
@@ -69,12 +77,14 @@ export function PortTables({ operator, actions, children }: PortTablesProps) {
         {actions}
       </div>
       {children}
-      {chosen !== undefined && <Rows label={chosen.title} table={chosen.table} />}
+      {chosen !== undefined && (
+        <Rows label={chosen.title} table={chosen.table} tools={toolsAt(chosen.place)} />
+      )}
     </>
   )
 }
 
-function Shape({ table }: { readonly table: Output }) {
+function Shape({ table }: { readonly table: PreviewTable }) {
   const { t } = useTranslation('preview')
   const { number } = useFormats()
   const count = table.columns?.length ?? 0
@@ -88,18 +98,33 @@ function Shape({ table }: { readonly table: Output }) {
   )
 }
 
-function Rows({ label, table: { columns, rows } }: { readonly label: string; readonly table: Output }) {
+interface RowsProps {
+  readonly label: string
+  readonly table: PreviewTable
+  readonly tools: ColumnTools
+}
+
+function Rows({ label, table: { columns, rows }, tools }: RowsProps) {
   const { t } = useTranslation('preview')
+  const typeName = useTypeName()
+  const ordered = putLeadingFirst(columns?.map((column, index) => ({ ...column, index })) ?? [], tools)
   return (
     <div className={styles['rows']}>
       <Table
         label={label}
         rows={rows}
-        columns={(columns ?? []).slice(0, shownColumns).map(({ name, type, nulls }, index) => ({
+        columns={ordered.slice(0, shownColumns).map(({ name, type, nulls, index }) => ({
           title: (
-            <>
-              {name} <small>{nulls === 0 ? type : t('typeWithGaps', { type, nulls })}</small>
-            </>
+            <span className={styles['heading']}>
+              {name}{' '}
+              <small>
+                {nulls === 0 ? typeName(type) : t('typeWithGaps', { type: typeName(type), nulls })}
+              </small>
+            </span>
+          ),
+          tools: tools.render(
+            { name, type },
+            rows.map((cells) => cells[index]),
           ),
           cell: (cells: readonly unknown[]) =>
             cells[index] === null ? <i className="muted">null</i> : valueText(rounded(cells[index])),

@@ -9,6 +9,7 @@ export interface OperatorPreview {
   readonly document: DagDocument
   readonly view: PreviewView['operators'][number]
 }
+export type PreviewTable = OperatorPreview['view']['outputs'][number]
 export type Previewed = ReadonlyMap<string, OperatorPreview>
 
 export type PreviewStatus =

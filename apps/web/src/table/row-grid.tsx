@@ -1,12 +1,14 @@
 import { ChevronFirst, ChevronLast, ChevronLeft, ChevronRight, type LucideIcon } from 'lucide-react'
-import { useEffect, useRef } from 'react'
+import { useContext, useEffect, useRef } from 'react'
 import { useTranslation } from 'react-i18next'
 import { valueText } from '../run/parameters.ts'
 import { IconButton } from '../ui/button.tsx'
 import { Fault } from '../ui/fault.tsx'
 import { Table } from '../ui/table.tsx'
 import { cellKindOf, formatCell } from './cells.ts'
+import { ColumnToolsContext, putLeadingFirst } from './column-tools.ts'
 import type { TableSource } from './table-source.ts'
+import { useTypeName } from './type-names.ts'
 import { pageRows, type TableRows } from './use-table-rows.ts'
 import styles from './viewer.module.css'
 
@@ -23,9 +25,16 @@ export function RowGrid({ source, rows, leading }: RowGridProps) {
   useEffect(() => {
     frame.current?.firstElementChild?.scrollTo({ top: 0 })
   }, [rows.offset, sort, rows.filters])
+  const typeName = useTypeName()
+  const tools = useContext(ColumnToolsContext)?.(source.port ?? 0)
   const types = new Map(source.columns.map(({ name, type }) => [name, type]))
   const columns = (page?.columns ?? []).map((name, index) => ({
-    title: <span title={types.get(name)}>{name}</span>,
+    name,
+    title: <span title={typeName(types.get(name) ?? '')}>{name}</span>,
+    tools: tools?.render(
+      { name, type: types.get(name) ?? '' },
+      page?.rows.map((cells) => cells[index]) ?? [],
+    ),
     sortKey: name,
     ...(cellKindOf(types.get(name)) === 'number' && { align: 'end' as const }),
     cell: (cells: readonly unknown[]) =>
@@ -53,7 +62,7 @@ export function RowGrid({ source, rows, leading }: RowGridProps) {
             label={t('rows')}
             rows={page.rows}
             empty={t(source.total === 0 ? 'noRows' : 'noMatches')}
-            columns={[...columns.slice(first), ...columns.slice(0, first)]}
+            columns={putLeadingFirst([...columns.slice(first), ...columns.slice(0, first)], tools)}
             sort={sort && { key: sort.column, isDescending: sort.descending === true }}
             onSort={({ key }) => cycleSort(key)}
           />

@@ -26,6 +26,8 @@ export interface TableSource {
   /** Changes whenever the content does. */
   readonly key: string
   readonly name: string
+  /** Absent for a data set. */
+  readonly port?: number
   readonly columns: readonly TableColumn[]
   readonly total: number | null
   /** The first rows, which need no worker. Undefined while they load. */
@@ -42,6 +44,7 @@ export function createOutputSource(run: string, output: OutputView): TableSource
   return {
     key: output.uri,
     name: output.operator_id,
+    port: Number(output.port),
     columns: columns.map(({ name, dtype }) => ({ name, type: dtype })),
     total: output.rows,
     preview: output.preview?.columns.length === columns.length ? output.preview.rows : [],

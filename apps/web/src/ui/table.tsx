@@ -6,6 +6,8 @@ import styles from './table.module.css'
 
 export interface Column<Row> {
   readonly title: ReactNode
+  /** Buttons beside the title. */
+  readonly tools?: ReactNode
   readonly cell: (row: Row, place: number) => ReactNode
   readonly align?: 'end'
   /** CSS width; the others share what is left. */
@@ -118,7 +120,7 @@ interface HeadingProps<Row> {
 }
 
 function Heading<Row>({
-  column: { title, align, width, sortKey, isOptional },
+  column: { title, tools, align, width, sortKey, isOptional },
   sort,
   onSort,
 }: HeadingProps<Row>) {
@@ -145,6 +147,7 @@ function Heading<Row>({
           <Icon size={13} aria-hidden />
         </button>
       )}
+      {tools}
     </th>
   )
 }

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { listLikelyNext } from '../../src/canvas/add-sources.ts'
-import { wireAdded } from '../../src/canvas/add-wiring.ts'
+import { wireAdded, wireThrough } from '../../src/canvas/add-wiring.ts'
 import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
 import { addOperator } from '../../src/document/commands/index.ts'
-import { emptyDocumentWith, ManifestIndex } from '../../src/document/document.ts'
+import { emptyDocumentWith, ManifestIndex, readDocument } from '../../src/document/document.ts'
 
 const manifests = new ManifestIndex(catalog.all())
 
@@ -74,4 +74,24 @@ test.each([
   const likely = listLikelyNext({ document, manifests }, { operator, index })
   const [first] = findEntries(manifests, { search: '', wanted: { takes: 'Table', likely } })
   expect(idOfEntry(first!)).toBe(`algo_local_model_${name}`)
+})
+
+test('an operator from a heading takes over all edges of its table', () => {
+  const right = [{ target: 'join', target_index: 1 }, 'sort']
+  const names = { left: 'read_file', right: 'read_file', join: 'join', sort: 'sort', trim: 'trim_text' }
+  const details = Object.fromEntries(Object.entries(names).map(([id, name]) => [id, { algo_name: name }]))
+  const document = readDocument(
+    {
+      dag: {
+        operator_rels: { left: [{ target: 'join', target_index: 0 }], right },
+        operator_details: details,
+      },
+    },
+    emptyDocumentWith(manifests),
+  )
+  const edges = document.edges.filter(({ source }) => source === 'right')
+  const wired = wireThrough(document, { id: 'trim', from: { operator: 'right', index: 0 }, edges })
+  expect(
+    wired.edges.map(({ source, target, targetPort }) => `${source} ${target}.${targetPort}`).toSorted(),
+  ).toEqual(['left join.0', 'right trim.0', 'trim join.1', 'trim sort.0'])
 })

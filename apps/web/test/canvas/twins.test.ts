@@ -20,3 +20,13 @@ test('the name of a twin says Spark, once', () => {
     'Split on Spark',
   ])
 })
+
+test('without a compute platform, the palette has nothing that needs one', () => {
+  const all = new Map(catalog.all().map((manifest) => [manifest.algo_name, manifest]))
+  const listTwins = (hasCluster) =>
+    findEntries(all, { search: '', hasCluster })
+      .map(idOfEntry)
+      .filter((id) => id.startsWith('algo_dc_'))
+  expect(listTwins(true)).toContain(twin.algo_name)
+  expect(listTwins(false)).toEqual([])
+})

@@ -38,3 +38,19 @@ test.each([
     isGuess,
   })
 })
+
+test('missing values are counted only at the output where they were measured', () => {
+  const details = {
+    read: { algo_name: 'read_file', params: { dataset: 4 } },
+    keep: { algo_name: 'filter' },
+    train: { algo_name: 'gbdt' },
+  }
+  const filtered = readDocument(
+    { dag: { operator_rels: { read: ['keep'], keep: ['train'] }, operator_details: details } },
+    document,
+  )
+  const gaps = [{ id: 4, columns: [{ name: 'delay', type: 'integer', nulls: 9 }] }] as never
+  const isCountedAt = (id) =>
+    findInputColumns({ document: filtered, algorithms, datasets: gaps }, id, 0)?.columns[0]?.isCounted
+  expect(['keep', 'train'].map(isCountedAt)).toEqual([true, false])
+})

@@ -62,6 +62,10 @@ export const algorithmListSchema = named(
       .array(coercionSchema)
       .optional()
       .describe('Edges that may join ports of different types.'),
+    has_compute_platform: z
+      .boolean()
+      .optional()
+      .describe('Whether a live worker or a worker group can run the algorithms of the executor `dc`.'),
   }),
 )
 export const algorithmsQuerySchema = z.strictObject({

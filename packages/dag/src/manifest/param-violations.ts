@@ -129,10 +129,39 @@ function simpleViolation(error: ErrorObject, params: JsonObject): ParamViolation
         rejection(path, error, schema) ?? {
           kind: 'value',
           path,
-          message: `${show(error.data)} is not allowed: it ${error.message ?? 'does not fit'}`,
+          message: describeLimit(error),
         }
       )
   }
+}
+
+const bounds: Readonly<Record<string, string>> = {
+  minimum: 'be at least #',
+  maximum: 'be at most #',
+  exclusiveMinimum: 'be more than #',
+  exclusiveMaximum: 'be less than #',
+  minLength: 'have at least # characters',
+  maxLength: 'have at most # characters',
+  minItems: 'have at least # items',
+  maxItems: 'have at most # items',
+  minProperties: 'have at least # entries',
+  maxProperties: 'have at most # entries',
+}
+
+function describeLimit({
+  keyword,
+  data,
+  schema,
+  parentSchema,
+  message = 'does not fit',
+}: ErrorObject): string {
+  if (data === '' || (/^min[A-Z]/.test(keyword) && schema === 1)) return 'must not be empty'
+  const bound = bounds[keyword]?.replace('#', String(schema))
+  if (bound !== undefined) return `${show(data)} is not allowed: it must ${bound}`
+  const description: unknown = parentSchema?.['description']
+  return keyword === 'pattern' && typeof description === 'string'
+    ? `${show(data)} does not have the expected form. ${description}`
+    : `${show(data)} is not allowed: it ${message}`
 }
 
 export function unknownParam(

@@ -29,7 +29,9 @@ export async function runSampleDag(
   start: () => Promise<void>,
 ): Promise<void> {
   expect((await runTrial(page, api, start)).state).toBe('succeeded')
-  const { id } = await registerDag(api, `sample-for-${name}`, creditDocument())
+  // The palette offers one Evaluate for all kinds of model.
+  const sample = creditDocument().replaceAll('model_2c_eval', 'model_eval')
+  const { id } = await registerDag(api, `sample-for-${name}`, sample)
   expect(edgesOf(await newestOf(api, name))).toEqual(edgesOf(await newestOf(api, id)))
 }
 
@@ -49,20 +51,21 @@ export async function buildWithMouse(scene: Scene): Promise<void> {
   const connect = (from: string, output: number, to: string, input: number): Promise<void> =>
     portOf(page, from, `out-${output}`).dragTo(portOf(page, to, `in-${input}`))
 
+  expect(await palette.getByRole('button', { name: /Spark|Batch predict/ }).count()).toBe(0)
   await add('Read file', 0.5, 0.5)
-  await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'credit (40)' })
+  await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'credit' })
   await add('Split data', 0.2, 0.2)
   await add('Logistic regression', 0.3, 0.35)
   await add('Gradient boosted trees', 0.75, 0.2)
   await add('Predict', 0.2, 0.8)
-  await add('Evaluate (binary)', 0.75, 0.8)
+  await add('Evaluate', 0.75, 0.8)
   await connect('Read file', 0, 'Split data', 0)
   await connect('Split data', 0, 'Logistic regression', 0)
   await connect('Split data', 1, 'Gradient boosted trees', 0)
   await connect('Gradient boosted trees', 0, 'Predict', 0)
   await connect('Logistic regression', 0, 'Predict', 1)
-  await connect('Predict', 0, 'Evaluate (binary)', 0)
-  for (const title of ['Logistic regression', 'Gradient boosted trees', 'Evaluate (binary)']) {
+  await connect('Predict', 0, 'Evaluate', 0)
+  for (const title of ['Logistic regression', 'Gradient boosted trees', 'Evaluate']) {
     await operatorNamed(page, title).click()
     await page
       .getByRole('region', { name: `Operator ${title}` })

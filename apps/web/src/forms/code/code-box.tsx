@@ -4,6 +4,7 @@ import { objectIn } from '../../document/json.ts'
 import { Fault } from '../../ui/fault.tsx'
 import type { TextEditor, TextEditorOptions, TextMark } from '../../ui/text-editor.ts'
 import type { FieldFault } from '../field-frame.tsx'
+import { useTypeName } from '../../table/type-names.ts'
 import { FormScopeContext } from '../form-scope.ts'
 import { ReferenceChoicesContext } from '../reference-choices.ts'
 import type { CodeLanguage, CodeScope } from './completions.ts'
@@ -66,11 +67,19 @@ export function CodeBox(props: CodeBoxProps) {
   const latest = useEffectEvent(() => ({ text, isReadOnly, faults }))
   const { inputs, columns, params } = useContext(FormScopeContext)
   const references = useContext(ReferenceChoicesContext)
+  const typeName = useTypeName()
+  const nameTypes = (known: typeof columns) =>
+    known && known.map((column) => ({ ...column, type: column.type && typeName(column.type) }))
   const scope = useEffectEvent((): CodeScope => {
     const described = objectIn(objectIn(params['schema'])['properties'])
     const values =
       language === 'python' ? { ...described, ...objectIn(params['params']) } : objectIn(params['parameters'])
-    return { inputs, columns, values: Object.keys(values), references: references?.() ?? [] }
+    return {
+      inputs: inputs.map((input) => ({ ...input, columns: nameTypes(input.columns) })),
+      columns: nameTypes(columns),
+      values: Object.keys(values),
+      references: references?.() ?? [],
+    }
   })
 
   useEffect(() => {

@@ -4,6 +4,7 @@ import { useContext, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { EditorContext } from '../../canvas/editor-state.ts'
 import { textIn } from '../../document/json.ts'
+import { useTypeName } from '../../table/type-names.ts'
 import { Button, IconButton } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import type { TextEditor } from '../../ui/text-editor.ts'
@@ -15,6 +16,7 @@ import type { ValueInputProps } from '../value-props.ts'
 import { CodeBox, type CodeBoxProps } from './code-box.tsx'
 import styles from './code.module.css'
 import type { CodeLanguage } from './completions.ts'
+import { FunctionList } from './function-list.tsx'
 import { quoteName } from './sql-words.ts'
 
 function languageOf(schema: JsonObject): CodeLanguage {
@@ -43,7 +45,7 @@ export function CodeField({ schema, label, names, value, faults, onChange }: Val
   const box = {
     language,
     label,
-    faults,
+    faults: faults?.filter(({ isUnfilled }) => isUnfilled !== true),
     text: tidy(typed) === code ? typed : code,
     placeholder: language === 'query' ? 'SELECT * FROM t1' : (textIn(schema['default']) ?? undefined),
     undoable: editor ?? undefined,
@@ -108,6 +110,7 @@ export function CodeDialog({
           </div>
         </div>
         {tables.length > 0 && <TableList tables={tables} onInsert={insert} />}
+        {box.language === 'expression' && <FunctionList onInsert={(text) => editor.current?.insert(text)} />}
       </div>
     </Dialog>
   )
@@ -123,6 +126,7 @@ interface TableListProps {
 
 function TableList({ tables, onInsert }: TableListProps) {
   const { t } = useTranslation('forms')
+  const typeName = useTypeName()
   const [search, setSearch] = useState('')
   return (
     <div className={styles['tables']}>
@@ -152,7 +156,7 @@ function TableList({ tables, onInsert }: TableListProps) {
                 title={column.name}
                 onClick={() => onInsert(column.name)}
               >
-                <span className="ellipsis">{column.name}</span> <small>{column.type}</small>
+                <span className="ellipsis">{column.name}</span> <small>{typeName(column.type ?? '')}</small>
               </button>
             ))}
             {found.length > shownColumns && (

@@ -13,6 +13,7 @@ import { blankOf, enumOf } from '../value-shape.ts'
 import { nextRowId, settleKeys, syncRows, toMap, type MapRow } from './map-draft.ts'
 import { isWide, Row, Rows, useHeading } from './row-parts.tsx'
 import styles from './rows.module.css'
+import { useTypeName } from '../../table/type-names.ts'
 
 export interface MapRowsProps extends NestingProps {
   /** Makes the key a choice. */
@@ -36,6 +37,7 @@ interface Draft {
 export function MapRows(props: MapRowsProps) {
   const { schema, label, names, value, faults, onChange, renderValue, noteFor, addLabel } = props
   const { t } = useTranslation('forms')
+  const typeName = useTypeName()
   const heading = useHeading()
   const { columns } = useContext(FormScopeContext)
   const [draft, setDraft] = useDraft<Draft>('rows')
@@ -82,7 +84,7 @@ export function MapRows(props: MapRowsProps) {
             ?.filter(({ name }) => !Object.hasOwn(map, name))
             .slice(0, 500)
             .map(({ name, type }) => (
-              <option key={name} value={name} label={type ?? undefined} />
+              <option key={name} value={name} label={type === null ? undefined : typeName(type)} />
             ))}
         </datalist>
       )}

@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { isEqual, isList, isObject, listIn, objectIn, withKey } from '../../document/json.ts'
+import { hintField } from '../cell-hints.ts'
 import { DraftScope } from '../drafts.tsx'
 import { faultsBelow } from '../field-frame.tsx'
 import { isReference } from '../read-typed.ts'
@@ -61,7 +62,7 @@ export function RecordFields(props: NestingProps) {
             <label htmlFor={id}>{title}</label>
             <DraftScope name={name}>
               {renderValue({
-                schema: name === 'column' ? { 'x-columns': true, ...field } : field,
+                schema: { ...hintField(name, record), ...field },
                 label: fieldLabel,
                 rowLabel: fieldLabel,
                 names: { id, 'aria-label': fieldLabel },

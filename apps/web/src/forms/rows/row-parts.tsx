@@ -4,7 +4,7 @@ import { ArrowUp, Plus, X } from 'lucide-react'
 import { useLayoutEffect, useRef, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { Button, IconButton } from '../../ui/button.tsx'
-import { FaultLines, type FieldFault } from '../field-frame.tsx'
+import { FaultLines, useLeaving, type FieldFault } from '../field-frame.tsx'
 import { shapeOf, titleIn } from '../value-shape.ts'
 import styles from './rows.module.css'
 
@@ -85,10 +85,12 @@ interface RowProps {
 
 export function Row({ label, isCard, faults, onMoveUp, onRemove, children }: RowProps) {
   const { t } = useTranslation('forms')
+  const [wasLeft, onBlur] = useLeaving()
   return (
     <div
       className={styles['row']}
       data-card={isCard || undefined}
+      onBlur={onBlur}
       role="group"
       aria-label={t('rows.row', { name: label })}
     >
@@ -101,7 +103,7 @@ export function Row({ label, isCard, faults, onMoveUp, onRemove, children }: Row
       </div>
       {faults.length > 0 && (
         <div className={styles['faults']}>
-          <FaultLines faults={faults} />
+          <FaultLines faults={faults} wasLeft={wasLeft} />
         </div>
       )}
     </div>

@@ -7,6 +7,7 @@ import { useProblems } from '../../canvas/problem-counts.ts'
 import { ProblemList } from '../../canvas/problem-list.tsx'
 import { offsetOf } from '../../canvas/problem-places.ts'
 import { ProblemsStatus } from '../../canvas/problem-status.tsx'
+import { OutputTools } from '../../preview/column-tools.tsx'
 import { PreviewPanel } from '../../preview/preview-panel.tsx'
 import { TrialLog, TrialOutput } from '../../trial/trial-output.tsx'
 import { IconButton } from '../../ui/button.tsx'
@@ -18,20 +19,21 @@ type Part = (typeof parts)[number]
 export interface DrawerProps {
   readonly shown: Shown
   readonly dag: string | null
-  /** Shown above the tabs. */
+  /** Shown beside the tabs. */
   readonly status: ReactNode
 }
 
-/** The panel below the form: the document's problems, and the preview, output and log of the selected operator. */
+/** The panel below the canvas: the document's problems, and the preview, output and log of the selected operator. */
 export function Drawer({ shown, dag, status }: DrawerProps) {
   const { t } = useTranslation(['editor', 'preview'])
   const editor = useEditor()
   const operator = useSelectedOperator()
   const problems = useProblems()
+  const due = problems.filter(({ isPending }) => isPending !== true)
   const [asked, setPart] = useSearchState<string>('panel', '')
   const [isTall, setTall] = useState(false)
   const part = parts.find((each) => each === asked)
-  const hasErrors = problems.some(({ severity }) => severity === 'error')
+  const hasErrors = due.some(({ severity }) => severity === 'error')
   const titles = {
     problems: t('problems.title'),
     preview: t('preview:title'),
@@ -67,28 +69,24 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
       data-tall={(isTall && part !== undefined) || undefined}
     >
       <div className={styles['bar']}>
-        {status}
         <div className={styles['parts']}>
-          {toggle(
-            'problems',
-            <ProblemsStatus />,
-            hasErrors ? 'bad' : problems.length > 0 ? 'warn' : undefined,
-          )}
+          {toggle('problems', <ProblemsStatus />, hasErrors ? 'bad' : due.length > 0 ? 'warn' : undefined)}
           {toggle('preview')}
           {toggle('output')}
           {toggle('log')}
-          {part !== undefined && (
-            <span className={styles['sizes']}>
-              <IconButton
-                icon={isTall ? Minimize2 : Maximize2}
-                label={t('drawer.tall')}
-                isOn={isTall}
-                onPress={() => setTall(!isTall)}
-              />
-              <IconButton icon={ChevronDown} label={t('drawer.close')} onPress={() => setPart('')} />
-            </span>
-          )}
         </div>
+        {status}
+        {part !== undefined && (
+          <span className={styles['sizes']}>
+            <IconButton
+              icon={isTall ? Minimize2 : Maximize2}
+              label={t('drawer.tall')}
+              isOn={isTall}
+              onPress={() => setTall(!isTall)}
+            />
+            <IconButton icon={ChevronDown} label={t('drawer.close')} onPress={() => setPart('')} />
+          </span>
+        )}
       </div>
       {part !== undefined && (
         <section
@@ -98,7 +96,11 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
         >
           {part === 'problems' && problems.length > 0 && <ProblemList onShowText={showText} />}
           {part === 'preview' && <PreviewPanel operator={operator?.id ?? null} />}
-          {part === 'output' && <TrialOutput dag={dag} operator={operator} />}
+          {part === 'output' && (
+            <OutputTools operator={operator?.id ?? ''}>
+              <TrialOutput dag={dag} operator={operator} />
+            </OutputTools>
+          )}
           {part === 'log' && <TrialLog operator={operator} />}
         </section>
       )}

@@ -4,12 +4,12 @@ import styles from './editor.module.css'
 const [least, most] = [25, 75]
 
 interface InspectorGripProps {
-  /** The width of form and output, in percent of the editor. */
+  /** The width of the form, in percent of the editor. */
   readonly share: number
   readonly onChange: (share: number) => void
 }
 
-/** The movable line between the canvas and the column of form and output. */
+/** The movable line between the canvas and the form. */
 export function InspectorGrip({ share, onChange }: InspectorGripProps) {
   const { t } = useTranslation('canvas')
   const resize = (wish: number): void => onChange(Math.min(most, Math.max(least, wish)))

@@ -90,6 +90,7 @@ export function focusForm(form: HTMLElement | null): void {
     const find = (fields: string) => form?.querySelector<HTMLElement>(`${fields}:not(:disabled)`) ?? null
     const field =
       find('[aria-invalid=true]') ??
+      find('[data-needs-value]') ??
       find('[role=tabpanel] :is(input, select, textarea, [contenteditable=true])') ??
       find('section :is(input, select, textarea, button)')
     field?.closest('details')?.setAttribute('open', '')

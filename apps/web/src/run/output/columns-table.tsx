@@ -1,5 +1,6 @@
 import { useTranslation } from 'react-i18next'
 import { Small } from '../../learn/tag.tsx'
+import { useTypeName } from '../../table/type-names.ts'
 import { useFormats } from '../../ui/format.tsx'
 import { Table } from '../../ui/table.tsx'
 import styles from './output.module.css'
@@ -15,6 +16,7 @@ export function ColumnsTable({
 }) {
   const { t } = useTranslation('runs')
   const { number, percent } = useFormats()
+  const typeName = useTypeName()
   const shown = (value: ColumnProfile['min']): string =>
     typeof value === 'number' ? number(value) : (value ?? '–')
   const table = (
@@ -30,7 +32,9 @@ export function ColumnsTable({
               <strong className={styles['name']} title={name}>
                 {name}
               </strong>
-              <span className={styles['type']}>{dtype}</span>
+              <span className={styles['type']} title={dtype}>
+                {typeName(dtype)}
+              </span>
             </>
           ),
         },

@@ -69,7 +69,7 @@ test('a default may be a time of the run', () => {
 
 test('the manifest judges types and defaults with the document, and values at submission', () => {
   expect(refusal(withX(sleep, { type: 'date' }))).toContain('must be number')
-  expect(refusal(withX(sleep, -1))).toContain('must be >= 0')
+  expect(refusal(withX(sleep, -1))).toContain('must be at least 0')
   expect(submit(withX(sleep, { type: 'number' }), { x: -1 }).faults).toContain(
     'parameters.x, operator a cannot run',
   )
