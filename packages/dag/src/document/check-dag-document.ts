@@ -150,7 +150,10 @@ function checkParts(
       ...(timeoutMs !== null && { timeoutMs }),
       operators: withGuards(
         withFrames(
-          withExactSignatures(withRarePositive(plan.operators, shape.defaults, algorithms), shape.defaults),
+          withExactSignatures(
+            withRarePositive(plan.operators, shape.defaults, options.algorithms),
+            shape.defaults,
+          ),
           shape.frames,
         ),
         conditions,
