@@ -36,7 +36,7 @@ const folderOrders = {
     ['inputs', 'pools', 'tasks'],
     ['children', 'schedules'],
     ['dags'],
-    ['attention', 'preview', 'tables'],
+    ['attention', 'preview', 'tables', 'verdicts'],
     ['runs'],
     ['beat', 'live', 'training'],
     ['backfill', 'models'],

@@ -210,7 +210,7 @@ test('trigger tells the run or task', async () => {
 
 test('firings tell what became of each due time', async () => {
   const items = [
-    aFiring(),
+    aFiring({ run_state: 'failed' }),
     aFiring({ state: 'skipped', reason: 'overlap', run_id: null }),
     aFiring({ state: 'failed', reason: 'NOT_FOUND_DAG', message: 'there is no DAG x', run_id: null }),
   ]
@@ -218,7 +218,7 @@ test('firings tell what became of each due time', async () => {
     body: url.includes('firings') ? { items, next_cursor: null } : aSchedule(),
   }))
   const lines = (await stub.run('schedules', 'firings', 'nightly')).out.split('\n')
-  expect(lines[1]).toMatch(/2026-10-24 02:00:00 +due +started +01a1fbea/)
+  expect(lines[1]).toMatch(/2026-10-24 02:00:00 +due +started +01a1fbea\S+ +failed/)
   expect(lines[2]).toMatch(/skipped .*overlap/)
   expect(lines[3]).toMatch(/failed .*NOT_FOUND_DAG: there is/)
 })

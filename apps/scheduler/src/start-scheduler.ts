@@ -51,6 +51,7 @@ import {
   createViewPorts,
   LiveFeed,
   LivePublisher,
+  RunJudge,
 } from '@celeriac/workflows'
 import { hostname } from 'node:os'
 import { Accounts } from './accounts/accounts.ts'
@@ -85,7 +86,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   await requireOwnStore(given.artifacts.root, given.store)
   const passMetrics = given.metrics.register(passMetricTable)
   const parts = { ...given, passMetrics, store: withResolvedReferences(given.store, given.artifacts) }
-  const { store, topology, clock, metrics } = parts
+  const { store, attentionStore, topology, clock, metrics } = parts
   const broker = measureBroker(parts.broker, metrics)
   const name = `scheduler-${hostname()}-${process.pid}-${newId().slice(-6)}`
   const logger = parts.logger.child({ scheduler: name })
@@ -226,6 +227,9 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'accounts' }),
     metrics: metrics.register(accountMetricTable),
   })
+  const judge =
+    attentionStore &&
+    new RunJudge({ ...parts, attentionStore, logger: logger.child({ component: 'verdicts' }) })
   const api = wireApi(parts, {
     accounts,
     admission,
@@ -235,6 +239,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     engine,
     fleetView,
     intake,
+    judge,
     liveFeed,
     locks,
     notifier,
@@ -308,6 +313,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       hasTeams,
       admission,
     }),
+    ...(judge ? [judge] : []),
     new Housekeeper({ ...parts, policy: retention.policy, logger: housekeeperLogger }),
     retention,
     new OldTokens({ ...parts, logger: logger.child({ component: 'accounts' }) }),

@@ -5,7 +5,15 @@ import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { type createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
 import type { Fleet } from '@celeriac/fleet'
 import type { Recorder } from '@celeriac/task-history'
-import type { Admission, DocumentDesk, Intake, StoreProbe, PoolCatalog, LiveFeed } from '@celeriac/workflows'
+import type {
+  Admission,
+  DocumentDesk,
+  Intake,
+  StoreProbe,
+  PoolCatalog,
+  LiveFeed,
+  RunJudge,
+} from '@celeriac/workflows'
 import type { Accounts } from './accounts/accounts.ts'
 import type { Retention } from './housekeeping/retention.ts'
 import type { Notifier } from './notifications/notifier.ts'
@@ -29,6 +37,7 @@ interface Components {
   readonly engine: Engine
   readonly fleetView: Fleet
   readonly intake: Intake
+  readonly judge: RunJudge | undefined
   readonly liveFeed: LiveFeed
   readonly locks: LockWatch
   readonly notifier: Notifier
@@ -50,7 +59,7 @@ interface Components {
 /** Gives each group of routes the parts of the scheduler that it declares. */
 export function wireApi(parts: SchedulerParts, components: Components): ReturnType<typeof createApi> {
   const { accounts, admission, artifactProbe, checkTaskBroker, documents, engine } = components
-  const { fleetView, intake, liveFeed, locks, notifier, pools } = components
+  const { fleetView, intake, judge, liveFeed, locks, notifier, pools } = components
   const { predictions, probe, recorder, retention, workers, broker } = components
   const { taskBroker, hasTaskBroker, isTaskBrokerRedis, hasTeams, history, logger } = components
   const { store, topology, clock, metrics, basePath = '' } = parts
@@ -93,7 +102,7 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
     {
       dags: { ...submitting, ...coding, workers: () => workers.live() },
       bundles: { ...coding, store },
-      runs: { ...submitting, ...coding, workers: () => workers.live() },
+      runs: { ...submitting, ...coding, judge, workers: () => workers.live() },
       explain: {
         ...changing,
         view: explainView({ engine, workers, locks, maxActiveRuns: parts.limits.maxActiveRuns }),

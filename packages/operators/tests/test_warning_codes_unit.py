@@ -106,6 +106,7 @@ def test_the_table_has_each_warning_that_is_given_once_and_no_other(scans):
         having="warnings",
     )
     typescript |= search(r"skippedInChild = '(\w+)'", "packages/core/src/plans/effects.ts")
+    typescript |= search(r"code: '(\w+)'", "packages/core/src/verdicts/*.ts")
     given = python | sql | typescript | UPLOAD_ONLY
     assert given - set(TABLE) == set(), "add these codes to warning-codes.ts"
     assert sorted(given) == sorted(TABLE), "warning-codes.ts has an unused or repeated code"

@@ -7,6 +7,7 @@ const messages = {
   waiting_calls_resolved: 'waiting calls that expired or ran unrecorded were resolved',
   purged_calls_revoked: 'calls that were reported after their queue was purged were marked as revoked',
   operators_failed: 'operators whose calls ended without an answer were failed',
+  runs_doubted: 'a scheduled run was listed as doubtful',
   firings_deleted: 'old firings of schedules were deleted',
   schedule_events_deleted: 'old events of schedules were deleted',
   tokens_deleted: 'tokens that ended long ago were deleted',

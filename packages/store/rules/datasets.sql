@@ -159,3 +159,21 @@ $$;
 
 CREATE TRIGGER dataset_file_released AFTER DELETE OR UPDATE OF uri ON "datasets" FOR EACH ROW
 	EXECUTE FUNCTION release_dataset_file();
+
+-- Keeps a record of each data set's last 20 files.
+CREATE FUNCTION record_dataset_file() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+BEGIN
+	INSERT INTO dataset_files (dataset_id, created_at, name, bytes, rows) VALUES (NEW.id, NEW.created_at, NEW.name, NEW.bytes, NEW.rows)
+	ON CONFLICT ON CONSTRAINT dataset_files_pkey DO UPDATE SET name = excluded.name, bytes = excluded.bytes, rows = excluded.rows;
+	DELETE FROM dataset_files WHERE dataset_id = NEW.id AND created_at <= (
+		SELECT f.created_at FROM dataset_files f WHERE f.dataset_id = NEW.id ORDER BY f.created_at DESC OFFSET 20 LIMIT 1
+	);
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER dataset_file_added AFTER INSERT OR UPDATE OF created_at ON "datasets" FOR EACH ROW
+	EXECUTE FUNCTION record_dataset_file();

@@ -4,6 +4,7 @@ import type { Database, Statement } from './database.ts'
 import * as acknowledgements from './operations/acknowledgements.ts'
 import * as failureGroups from './operations/failure-groups.ts'
 import { scheduleColumns } from './operations/schedules/columns.ts'
+import * as verdicts from './operations/verdicts.ts'
 import { epochMsText } from './schema/columns.ts'
 
 const isEnabled = 'coalesce(s.after_enabled, s.is_enabled)'
@@ -80,6 +81,7 @@ export const bindAttentionStore = (database: Database): AttentionStore =>
   bindOperations<AttentionStore>(database, {
     ...failureGroups,
     ...acknowledgements,
+    ...verdicts,
     listFailingSchedules: (db, limit) => db.call(failingSchedules, [limit]),
     listHeldSchedules: (db) => db.call(heldSchedules),
     listUncoveredSchedules: (db) => db.call(uncoveredSchedules),

@@ -8,7 +8,7 @@ const packed = join(root, 'test', 'data')
 const unpacked = join(root, '.cache', 'test-data')
 
 /** Names of the data sets in test/data, whose README says whose they are. */
-export type DataSetName = 'UCI_Credit_Card' | 'iris' | 'titanic' | 'winequality_red'
+export type DataSetName = 'UCI_Credit_Card' | 'dated_counts' | 'iris' | 'titanic' | 'winequality_red'
 
 /**
  * The path of a data set as a CSV file. Unpacked by whoever needs it first, and kept; written beside and renamed, since

@@ -108,3 +108,4 @@ export { requireReader, requireUsable, type ReaderDeps } from './teams/admit-rea
 export { moveObjects, notFoundCodes } from './teams/move-objects.ts'
 export { taskQueueOf, type UseDeps } from './teams/plan-uses.ts'
 export { TeamGuard } from './teams/team-guard.ts'
+export { RunJudge } from './verdicts/run-judge.ts'

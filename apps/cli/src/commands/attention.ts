@@ -45,6 +45,10 @@ const wordings: Record<
     `${counted(count, 'run')} of ${subject} failed${operator === undefined ? '' : ` at ${operator}`}`,
     `status ${run}`,
   ],
+  doubtful_runs: ({ subject, count, operator_id: operator, run_id: run }) => [
+    `${counted(count, 'run')} of ${subject} succeeded with a doubtful result of ${operator}`,
+    `status ${run}`,
+  ],
   failed_items: ({ subject, count, operator_id: operator, run_id: run }) => [
     `${counted(count, 'run')} of ${subject} succeeded with failed items of ${operator}`,
     `status ${run}`,

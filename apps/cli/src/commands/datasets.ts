@@ -112,7 +112,10 @@ export const datasetCommands: AddCommands = (program, { io }) => {
           ...(dataset.written_by === undefined ? [] : [`written by run ${dataset.written_by}`]),
           ...readingLines(dataset, io, id === dataset.name ? id : undefined),
         ].join('\n')
-        return [datasetTable([dataset], io), columnTable(dataset, io), reading].join('\n\n').trimEnd()
+        return [datasetTable([dataset], io), columnTable(dataset, io), fileTable(dataset, io), reading]
+          .filter(Boolean)
+          .join('\n\n')
+          .trimEnd()
       })
     })
 
@@ -225,6 +228,18 @@ const columnTable = (dataset: DatasetView, io: Io): string =>
       },
     ],
     dataset.columns,
+    io,
+  )
+
+/** Empty unless the data set has been replaced. */
+const fileTable = ({ files = [] }: DatasetView, io: Io): string =>
+  renderTable<(typeof files)[number]>(
+    [
+      { title: 'file', value: ({ name }) => name, shrinksTo: 10 },
+      { title: 'rows', align: 'right', value: ({ rows }) => String(rows ?? '') },
+      { title: 'added', value: (file) => localTime(file.created_at) },
+    ],
+    files.length > 1 ? files : [],
     io,
   )
 

@@ -1,5 +1,5 @@
 import type { Client, QueryOf } from '@celeriac/client'
-import { datasetNameOf, type DatasetView } from '@celeriac/contracts/http'
+import { datasetNameOf, fileNameHeader, type DatasetView } from '@celeriac/contracts/http'
 import { openAsBlob } from 'node:fs'
 import { basename } from 'node:path'
 import { requireReadableFile } from '../check-paths.ts'
@@ -42,7 +42,10 @@ export async function uploadDataset(
   const progress = await uploadProgress({ name: basename(file), bytes: blob.size }, io)
   return client
     .uploadDataset(blob, query as QueryOf<'uploadDataset'>, {
-      headers: format === 'csv' ? { 'content-type': 'text/csv' } : {},
+      headers: {
+        [fileNameHeader]: encodeURIComponent(basename(file)),
+        ...(format === 'csv' && { 'content-type': 'text/csv' }),
+      },
       onProgress: progress.show,
     })
     .finally(progress.end)

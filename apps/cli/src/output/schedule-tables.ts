@@ -215,6 +215,7 @@ export const firingTable = (firings: readonly FiringView[], zone: string, io: Io
         paint: (cell, { state }) => (state === 'failed' ? io.paint('red', cell) : cell),
       },
       { title: 'run or task', value: ({ run_id: run, task_id: task }) => run ?? task ?? '' },
+      { title: 'outcome', value: (firing) => (firing.is_doubtful ? 'doubtful' : (firing.run_state ?? '')) },
       {
         title: 'why',
         value: ({ reason, message, causes = [] }) =>

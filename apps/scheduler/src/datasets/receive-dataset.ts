@@ -8,6 +8,7 @@ import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
 import {
   datasetNameOf,
   describeColumnChanges,
+  fileNameHeader,
   stripTableExtension,
   type ColumnChangesView,
   type DatasetView,
@@ -28,6 +29,7 @@ import {
 } from '@celeriac/workflows'
 import { createHash, type Hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import { unescape } from 'node:querystring'
 import {
   describeInheritance,
   inheritOptions,
@@ -116,6 +118,7 @@ export async function receiveDataset(
       rename: rename.names,
       columns,
       reading: reading && { ...reading, ...(sourceSha256 !== sha256 && { sourceSha256 }) },
+      fileName: readFileName(request, upload),
       replace: query.replace,
       team,
     })
@@ -127,6 +130,11 @@ export async function receiveDataset(
   } finally {
     await staging.discard()
   }
+}
+
+function readFileName({ headers }: IncomingMessage, { fileName }: UploadedFile): string | undefined {
+  const name = fileName ?? unescape(String(headers[fileNameHeader] ?? ''))
+  return name.replaceAll(/\p{C}/gu, '').slice(0, 200) || undefined
 }
 
 /** Undefined stands for the next free id. */

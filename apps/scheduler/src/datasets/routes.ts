@@ -6,6 +6,7 @@ import {
   datasetSchema,
   datasetPageQuerySchema,
   removedDatasetSchema,
+  fileNameHeader,
   uploadQuerySchema,
 } from '@celeriac/contracts'
 import type { BodyReader } from '@celeriac/runtime/http'
@@ -17,13 +18,14 @@ import {
   findSchedulesReading,
   type Intake,
 } from '@celeriac/workflows'
+import { z } from 'zod'
 import { given, pageView } from '../http/page-view.ts'
 import { receiveDataset, type ReceiveDeps } from './receive-dataset.ts'
 import { removeDataset } from './remove-dataset.ts'
 import { uploadTypes } from './upload-parts.ts'
 import { datasetParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { datasetView } from './views.ts'
+import { datasetView, fileView } from './views.ts'
 
 /** The handler reads the body itself, as a stream. */
 const upload: BodyReader<undefined> = {
@@ -52,6 +54,12 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       target: (_params, { id }) => id,
     },
     query: uploadQuerySchema,
+    headers: {
+      [fileNameHeader]: {
+        description: "The file's name, percent-encoded, for the data set's list of files.",
+        schema: z.string(),
+      },
+    },
     body: upload,
     answers: { 201: { description: 'The data set', schema: datasetSchema, location: 'The data set' } },
     errors: [
@@ -106,7 +114,8 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     async handle({ params }, deps) {
       const dataset = await findDataset(params.id, deps)
       const writer = await deps.store.findDatasetWriter(dataset.id)
-      return { status: 200, body: { ...datasetView(dataset), written_by: writer ?? undefined } }
+      const files = (await deps.store.listDatasetFiles(dataset.id)).map(fileView)
+      return { status: 200, body: { ...datasetView(dataset), written_by: writer ?? undefined, files } }
     },
   }),
   defineRoute('GET /api/v1/datasets/{id}/preview', {

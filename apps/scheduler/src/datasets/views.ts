@@ -1,5 +1,5 @@
 import type { DatasetReadingView, DatasetView } from '@celeriac/contracts'
-import type { DatasetReading, DatasetRecord } from '@celeriac/core'
+import type { DatasetFile, DatasetReading, DatasetRecord } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 
 export const datasetView = (dataset: DatasetRecord): DatasetView => ({
@@ -14,6 +14,11 @@ export const datasetView = (dataset: DatasetRecord): DatasetView => ({
   columns: dataset.columns.map((column) => ({ ...column })),
   reading: dataset.reading ? readingView(dataset.reading) : null,
   created_at: isoOf(dataset.createdAt),
+})
+
+export const fileView = ({ createdAt, ...file }: DatasetFile): NonNullable<DatasetView['files']>[number] => ({
+  ...file,
+  created_at: isoOf(createdAt),
 })
 
 const readingView = (reading: DatasetReading): DatasetReadingView => ({

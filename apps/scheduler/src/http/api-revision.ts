@@ -14,7 +14,7 @@ import type { HeaderSpec } from './route.ts'
 export const revisionHeader: HeaderSpec = {
   [apiRevisionHeader]: {
     description:
-      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides. Send 4 if you know every kind of attention item on this page, and can wait a minute for a model to load.',
+      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides. Send 4 if you know every kind of attention item on this page and the notification event `doubt`, and can wait a minute for a model to load.',
     schema: z.string(),
   },
 }
@@ -24,6 +24,8 @@ export const isCurrentClient = (headers: IncomingHttpHeaders): boolean =>
 
 /** The clients of release 0.3 check each answer against the values that they know. */
 const isRevision2 = (headers: IncomingHttpHeaders): boolean => headers[apiRevisionHeader] === '2'
+
+export const knowsDoubts = (headers: IncomingHttpHeaders): boolean => Number(headers[apiRevisionHeader]) >= 4
 
 /** Earlier clients give up after 30 seconds, which would cancel a change that still waits for a model to load. */
 export const limitWait = (headers: IncomingHttpHeaders): number | undefined =>
@@ -38,6 +40,7 @@ const newerKinds = [
   ['failed_items', 3, 'runs', (names: string) => `items of ${names} have failed`],
   ['skipped_events', 3, 'schedules', (names: string) => `events of ${names} were skipped`],
   ['no_fitting_worker', 4, 'runs', (names: string) => `operators of ${names} fit no live worker`],
+  ['doubtful_runs', 4, 'runs', (names: string) => `runs of ${names} have doubtful results`],
   ['worse_model', 4, 'models', (names: string) => `the live error of ${names} is worse`],
 ] as const
 

@@ -12,7 +12,7 @@ import { AppError, type NotificationRecord, type Store } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { isCurrentClient, revisionHeader } from '../http/api-revision.ts'
+import { isCurrentClient, knowsDoubts, revisionHeader } from '../http/api-revision.ts'
 import type { Notifier } from './notifier.ts'
 
 export interface NotificationDeps {
@@ -46,7 +46,8 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     examples: { NotificationPage: { items: [exampleNotification], next_cursor: null } },
     async handle({ query: { run_id: runId, ...query }, headers }, { store }) {
       const withoutApprovals = !isCurrentClient(headers)
-      const page = await store.listNotifications(given({ runId, withoutApprovals, ...query }))
+      const withoutDoubts = !knowsDoubts(headers)
+      const page = await store.listNotifications(given({ runId, withoutApprovals, withoutDoubts, ...query }))
       return { status: 200, body: pageView(page, notificationView) }
     },
   }),
@@ -72,11 +73,16 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     reads: 'shared',
     summary: 'Lists the targets that documents can use, without their addresses and secrets.',
     access: 'viewer',
+    headers: revisionHeader,
     answers: { 200: { description: 'All targets', schema: notificationTargetListSchema } },
     examples: {
       NotificationTargetList: { items: [{ name: 'on-call', kind: 'webhook', on: ['failure', 'deadline'] }] },
     },
-    handle: (_input, { notifier }) => ({ status: 200, body: { items: notifier.targets } }),
+    handle({ headers }, { notifier }) {
+      const isKnown = (event: string): boolean => event !== 'doubt' || knowsDoubts(headers)
+      const items = notifier.targets.map((target) => ({ ...target, on: target.on.filter(isKnown) }))
+      return { status: 200, body: { items } }
+    },
   }),
   defineRoute('POST /api/v1/notification-targets/{name}/test', {
     operationId: 'testNotificationTarget',

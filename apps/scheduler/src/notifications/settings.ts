@@ -42,6 +42,7 @@ export function defaultRulesOf({
     failure: namesOn('failure'),
     success: namesOn('success'),
     deadline: namesOn('deadline'),
+    ...(namesOn('doubt').length > 0 && { doubt: namesOn('doubt') }),
     deadlineMs,
   }
 }

@@ -7,6 +7,7 @@ import {
   type ProblemView,
   type SelectionRequest,
   submitRunQuerySchema,
+  type RunView,
 } from '@celeriac/contracts'
 import type { HeldVersion } from '@celeriac/core'
 import type { DocumentSchedule } from '@celeriac/dag'
@@ -30,6 +31,7 @@ import {
   checkApprovals,
   type Submission,
   type MaterializeDeps,
+  type RunJudge,
   type SubmissionDeps,
 } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
@@ -48,7 +50,9 @@ import { trialOf } from './trial.ts'
 
 const submitted = { description: 'The run was accepted', schema: submittedRunSchema, location: 'The run' }
 
-export type RunDeps = SubmissionDeps & CodeGateDeps & MaterializeDeps
+export type RunDeps = SubmissionDeps &
+  CodeGateDeps &
+  MaterializeDeps & { readonly judge?: Pick<RunJudge, 'awaitVerdicts'> | undefined }
 
 export const runSubmitted = { action: 'run.submit', text: 'a run was submitted' }
 
@@ -186,10 +190,14 @@ export const runRoutes: readonly Route<RunDeps>[] = [
 ]
 
 /** The run as clients see it. Throws NOT_FOUND_RUN. */
-export async function readRun(runId: string, { store }: Pick<RunDeps, 'store'>) {
+export async function readRun(
+  runId: string,
+  { store, judge }: Pick<RunDeps, 'store' | 'judge'>,
+): Promise<RunView> {
   requireRunId(runId)
   const [run, attempts] = await Promise.all([store.findRunOutline(runId), store.listTaskAttempts({ runId })])
   if (run === null) throw runNotFound(runId)
+  if (await judge?.awaitVerdicts(run.head)) return readRun(runId, { store })
   const mayHaveDeployed =
     run.itemCounts.size > 0 || run.tasks.some(({ result }) => result?.deployment !== undefined)
   const held = mayHaveDeployed ? await store.listHeldVersions(runId) : []

@@ -11,6 +11,7 @@ const kinds = {
   no_fitting_worker: '`count` operators of the DAG `subject` fit no live worker; `message` has their needs',
   failed_runs: '`count` runs of the DAG `subject` failed for one cause',
   failed_items: '`count` runs of the DAG `subject` succeeded, but items of one operator failed',
+  doubtful_runs: '`count` scheduled runs of the DAG `subject` succeeded with the verdict `code`',
   failed_tasks: '`count` calls of the plain task `subject` failed with one class of exception',
   failed_firings: 'the latest `count` firings of the schedule `subject` started nothing',
   skipped_events: '`count` firings of the schedule `subject` were skipped, and used up their events',

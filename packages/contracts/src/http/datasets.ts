@@ -8,6 +8,9 @@ import { ownerField, teamPageQuerySchema } from './teams.ts'
 
 export { datasetColumnTypes }
 
+/** Names the file of an upload, percent-encoded. It is a header because older servers reject an unknown parameter. */
+export const fileNameHeader = 'x-celeriac-file'
+
 /** Digits always mean an id. */
 export const datasetReferenceSchema = z
   .preprocess(
@@ -73,6 +76,19 @@ export const datasetSchema = named(
         'How the uploaded file was read. Null for Parquet without doubts, and for data sets of version 0.1.',
       ),
     created_at: instantSchema,
+    files: z
+      .array(
+        z.object({
+          name: z.string(),
+          bytes: z.number().int(),
+          rows: z.number().int().nullable(),
+          created_at: instantSchema,
+        }),
+      )
+      .optional()
+      .describe(
+        "Its last 20 uploads and writes, newest first. A file without a name has the data set's. Lists leave it out.",
+      ),
     written_by: z.string().optional().describe('The run that wrote the present data. Lists leave it out.'),
     inherited_options: z
       .object({ kept: optionsSchema, dropped: optionsSchema })

@@ -281,6 +281,11 @@ export const firingSchema = named(
       .optional()
       .describe('Present if a triggered run covers time that another covers too.'),
     run_id: z.string().nullable().describe('The run that it started.'),
+    run_state: z
+      .enum(runStates)
+      .optional()
+      .describe('In a list: the state of that run, unless it was deleted.'),
+    is_doubtful: z.literal(true).optional().describe('In a list: present if that run has a verdict.'),
     task_id: z.string().nullable().describe('The task that it started.'),
     created_at: instantSchema,
     started_at: instantSchema.nullable(),

@@ -41,6 +41,12 @@ export const verdicts = {
   join_repeats_rows: 'A join repeats rows, probably by accident. Deduplicate the right table, or add a key.',
   feature_missing:
     'A feature is missing in every row that is scored. Check the source or join that supplies it.',
+  fewer_rows: 'A scheduled run has far fewer rows than its earlier runs. Check that the input is complete.',
+  more_rows: 'A scheduled run has far more rows than its earlier runs. Check for repeated rows.',
+  column_emptied: 'A column has far more gaps than in earlier scheduled runs. Check its source.',
+  fewer_matches: 'A join matches far fewer of its rows than in earlier scheduled runs. Check the keys.',
+  input_unchanged:
+    'A scheduled run read the same input as the previous one. Check that new data has arrived.',
 }
 export type VerdictCode = keyof typeof verdicts
 

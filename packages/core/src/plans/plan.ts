@@ -118,6 +118,8 @@ export interface PlanOperator extends PoolChoice {
   readonly cache?: true
   /** Present when its tables are always written as files, never committed as views. */
   readonly materialize?: true
+  /** The codes of the verdicts that are expected of it, and so left out of its result. */
+  readonly silence?: readonly string[]
   /** Present when the document declares it `sensitive`. */
   readonly sensitivity?: Sensitivity
   /** Distinct upstream and downstream operators, ascending. */

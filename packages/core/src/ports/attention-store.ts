@@ -1,5 +1,6 @@
 import type { Instant } from '../encoding/json.ts'
 import type { ScheduleRecord } from '../schedules/schedule.ts'
+import type { VerdictStore } from './verdict-store.ts'
 
 /** One failure, or one episode of a condition. If the same thing fails again, it gets another key. */
 export interface Occurrence {
@@ -69,7 +70,7 @@ export interface HeldSchedule {
 }
 
 /** Finds what needs a person, and stores what people have seen. All throw STORE_UNAVAILABLE when the database is unreachable. */
-export interface AttentionStore {
+export interface AttentionStore extends VerdictStore {
   /** Finds the unexpired acknowledgements of these occurrences. Each lists only the keys that were asked for. */
   findAcknowledgements(keys: readonly string[]): Promise<readonly Acknowledgement[]>
   /** Replaces the acknowledgement with the same id, and deletes those that have expired. */
@@ -87,6 +88,8 @@ export interface AttentionStore {
   groupFailedRuns(window: FailureWindow): Promise<FailureGroups<RunFailureGroup>>
   /** Groups the runs that succeeded with `allow_failure: items` and failed items, by DAG and operator. */
   groupFailedItems(window: FailureWindow): Promise<FailureGroups<RunFailureGroup>>
+  /** Groups the scheduled runs that have verdicts, by DAG and by the operator and code of the first. */
+  groupDoubtfulRuns(window: FailureWindow): Promise<FailureGroups<RunFailureGroup>>
   /** Groups the firings on events that were skipped for lack of room, by schedule. `code` is the reason. */
   groupSkippedEvents(window: FailureWindow): Promise<FailureGroups<FailureGroup>>
   /** Groups the failed and rejected calls that nobody has retried, by task and class of exception. */

@@ -24,3 +24,6 @@ export interface DatasetRecord {
 }
 
 export type NamedDataset = Pick<DatasetRecord, 'id' | 'name' | 'createdAt'> & { readonly team: string }
+
+/** A record of one upload or write. The file itself is deleted once nothing uses it. */
+export type DatasetFile = Pick<DatasetRecord, 'name' | 'bytes' | 'rows' | 'createdAt'>

@@ -20,6 +20,7 @@ export interface NotificationQuery extends HiddenTeams {
   readonly state?: NotificationState
   readonly runId?: string
   readonly withoutApprovals?: boolean
+  readonly withoutDoubts?: boolean
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { TraceContext } from '../runs/trace-context.ts'
-import type { DatasetRecord, NamedDataset } from './dataset-record.ts'
+import type { DatasetFile, DatasetRecord, NamedDataset } from './dataset-record.ts'
 import type { EndedAttempt } from '../state-machine/engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../encoding/json.ts'
 import type { DagPlan, PlanOperator, PoolChoice } from '../plans/plan.ts'
@@ -378,6 +378,7 @@ export interface Store
     dataset: Omit<DatasetRecord, 'id' | 'createdAt'> & {
       readonly id?: number
       readonly replace: boolean
+      readonly fileName?: string | undefined
       /** The owner of a new one. One that is replaced must have it too: AUTH_FORBIDDEN. */
       readonly team?: string | undefined
     },
@@ -386,6 +387,7 @@ export interface Store
   /** The data sets with this name, with or without a file extension, newest first. */
   findNamedDatasets(name: string): Promise<readonly NamedDataset[]>
   listDatasets(page: TeamPageQuery): Promise<Page<DatasetRecord>>
+  listDatasetFiles(id: number): Promise<readonly DatasetFile[]>
   /** The data set as it was; null when there was none. Its file stays. */
   deleteDataset(id: number): Promise<DatasetRecord | null>
   /** Whether a data set has this file, or a run was pinned to it when it was made. */

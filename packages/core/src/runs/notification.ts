@@ -3,7 +3,7 @@ import type { Instant } from '../encoding/json.ts'
 import type { OperatorTaskState, RunState } from '../state-machine/states.ts'
 
 /** The events of a whole run, for which documents and targets have rules. */
-export const notificationEvents = ['failure', 'success', 'deadline'] as const
+export const notificationEvents = ['failure', 'success', 'deadline', 'doubt'] as const
 export type NotificationEvent = (typeof notificationEvents)[number]
 
 /** An approval names its own targets, so no rule mentions it. */
@@ -18,7 +18,11 @@ export type NotificationState = (typeof notificationStates)[number]
 export const targetNamePattern = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/
 
 /** The names of the targets that hear of each event, as a DAG version or the installation lists them. */
-export interface NotificationRules extends Readonly<Record<NotificationEvent, readonly string[]>> {
+export interface NotificationRules extends Readonly<
+  Record<Exclude<NotificationEvent, 'doubt'>, readonly string[]>
+> {
+  /** Absent if there are none, as in the rules that earlier releases stored. */
+  readonly doubt?: readonly string[]
   /** How long a run may take from the moment that it is accepted or run again. */
   readonly deadlineMs: number | null
 }
@@ -51,7 +55,7 @@ export interface NotifiedRun {
   }
   readonly createdAt: Instant
   readonly finishedAt: Instant | null
-  /** The first ten operators that had failed or were under way. Allowed failures are left out. */
+  /** The first ten operators that had failed or were under way. Allowed failures are left out. For `doubt`, the first ten verdicts. */
   readonly operators: readonly {
     readonly id: string
     readonly state: OperatorTaskState

@@ -4,6 +4,7 @@ import type { DagPlan, PlanOperator } from '../plans/plan.ts'
 import type { FieldChange } from './reuse.ts'
 import type { DatasetTrail, OperatorTask, SettledTask } from './run.ts'
 import { concealResult } from '../values/sensitivity.ts'
+import { silenceVerdicts } from '../verdicts/result-verdicts.ts'
 
 const nothing = { outputs: {}, metrics: {}, compat: [] } as const
 
@@ -55,9 +56,10 @@ export const settleTasks = (
       if (taken === null) return leftOut(operator.ordinal)
       // The operator may have been declared sensitive only after the run that it is taken from.
       const sensitivity = operator.sensitivity === 'all' ? 'all' : (taken.sensitivity ?? operator.sensitivity)
+      const result = silenceVerdicts(taken.result, operator)
       return sensitivity === undefined
-        ? taken
-        : { ...taken, sensitivity, result: concealResult(taken.result, sensitivity) }
+        ? { ...taken, result }
+        : { ...taken, sensitivity, result: concealResult(result, sensitivity) }
     })
 
 const leftOut = (ordinal: number): SettledTask => ({

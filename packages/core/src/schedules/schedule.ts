@@ -3,6 +3,7 @@ import type { Instant, JsonObject, JsonValue } from '../encoding/json.ts'
 import type { ScheduleEvent } from './schedule-events.ts'
 import type { CatchUp, OverlapPolicy } from './schedule-policy.ts'
 import type { ValueForm } from '../encoding/value-form.ts'
+import type { RunState } from '../state-machine/states.ts'
 
 /** What a firing starts. */
 export type ScheduleTarget = DagTarget | TaskTarget
@@ -118,6 +119,9 @@ export interface FiringRecord {
   /** What the error said. */
   readonly message: string | null
   readonly kind: 'run' | 'task'
+  /** Only `listFirings` gives these two. The state is null if there is no run, or it has been deleted. */
+  readonly runState?: RunState | null
+  readonly isDoubtful?: boolean
   readonly createdAt: Instant
   readonly startedAt: Instant | null
 }

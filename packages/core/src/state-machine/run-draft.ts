@@ -26,6 +26,7 @@ import {
 } from './states.ts'
 import type { UpstreamCounts } from '../plans/trigger-rules.ts'
 import { countedFor, isFinally } from '../plans/upstream.ts'
+import { silenceVerdicts } from '../verdicts/result-verdicts.ts'
 
 /**
  * The working copy of one `advance`: changed tasks overlay the run, which itself stays untouched. Every change of
@@ -187,11 +188,12 @@ export class RunDraft {
     outcome: Partial<Pick<OperatorTask, 'result' | 'error' | 'worker' | 'startedAt'>>,
   ): void {
     const {
-      result = task.result ?? keepGoodItems(this, task, state),
+      result: reported = task.result ?? keepGoodItems(this, task, state),
       error = task.error,
       worker = task.worker,
       startedAt = task.startedAt,
     } = outcome
+    const result = reported && silenceVerdicts(reported, this.operator(task.ordinal))
     this.move(task, { state, result, error, worker, startedAt, finishedAt: this.ctx.now, retryAt: null })
     for (const down of this.operator(task.ordinal).downstream) this.undecided.push(down)
     if (task.item !== undefined) this.undecided.push(task.item.of)

@@ -11,6 +11,7 @@ import { countedAs } from '../plans/trigger-rules.ts'
 import { listForm, partOf, type ValueForm } from '../encoding/value-form.ts'
 import { gapRuleOf, maxValuesBytes, showJson, valuesOf } from './values.ts'
 import { withSkippedWrites } from '../runs/work-identity.ts'
+import { liftVerdicts } from '../verdicts/result-verdicts.ts'
 
 /** The part of a `RunDraft` that is read here. That class calls `keepGoodItems`, so it cannot be imported. */
 interface ItemSource {
@@ -40,7 +41,8 @@ export function describeFailedItems(
 /** Completes the result of a `for_each` that succeeds. `result` is that of the attempt that appended its tables. */
 export function collectItems(draft: ItemSource, task: OperatorTask, result: TaskResult): TaskResult {
   const items = currentItems(draft, task)
-  const own = withSkippedWrites(draft.head.isDryRun ? withChildReport(result, items) : result, items)
+  const reported = draft.head.isDryRun ? withChildReport(result, items) : result
+  const own = liftVerdicts(withSkippedWrites(reported, items), items)
   const lists = listValues(draft, task, items)
   if (draft.operator(task.ordinal).forEach?.allowsItemFailure !== true)
     return withWarning({ ...own, ...lists }, 'null_for_item', describeNulls(draft, task, lists))

@@ -46,6 +46,7 @@ export function compilePlan(
       inputs: inputs.get(operator) ?? [],
       ...(cached.has(operator) && { cache: true }),
       ...(operator.materializes && { materialize: true }),
+      ...(operator.silence.length > 0 && { silence: operator.silence }),
       ...(operator.sensitivity !== null && { sensitivity: operator.sensitivity }),
       upstream: upstream[ordinal] ?? [],
       downstream: downstream[ordinal] ?? [],

@@ -71,6 +71,7 @@ export const operatorKeys: KnownKeys = {
     'cache',
     'materialize',
     'sensitive',
+    'silence',
     'timeout',
     'trigger_rule',
     'cleans_up',

@@ -2,6 +2,7 @@ import {
   metricsOf,
   skippedInChild,
   valuesOf,
+  liftVerdicts,
   withSkippedWrites,
   type ChildEndedEvent,
   type DagPlan,
@@ -26,7 +27,7 @@ export function childOutcome(child: EndedChild, output: string | undefined): Chi
   const outcome = readOutcome(child, output)
   if (!('result' in outcome)) return outcome
   const operators = child.tasks.filter(({ item }) => item === undefined)
-  const result = withSkippedWrites(outcome.result, operators)
+  const result = liftVerdicts(withSkippedWrites(outcome.result, operators), operators)
   const skipped = child.head.isDryRun ? listSkippedEffects(child) : []
   if (skipped.length === 0) return { ...outcome, result }
   const others = (result.warnings ?? []).filter(({ code }) => code !== skippedInChild)

@@ -5,7 +5,7 @@ import { relativeReference } from '@celeriac/artifacts'
 import type { Operation, Queryable } from '../database.ts'
 import { readPageRequest } from '../page.ts'
 import { epochMs, fromEpochMs } from '../schema/columns.ts'
-import { datasets, datasetWriters, runs } from '../schema/index.ts'
+import { datasetFiles, datasets, datasetWriters, runs } from '../schema/index.ts'
 import { rowsOf } from '../sql-rows.ts'
 import { storable } from '../storable-json.ts'
 import { findOwners } from './teams/owners.ts'
@@ -26,7 +26,7 @@ const datasetColumns = {
  * Stores a data set under the id that the user pinned, or else under the next id of the sequence that nobody pinned.
  * @throws AppError CONFLICT_DATASET_EXISTS when the pinned id is taken and `replace` is false
  */
-export const createDataset: Operation<'createDataset'> = async (database, dataset) => {
+const storeDataset: Operation<'createDataset'> = async (database, dataset) => {
   const { id, replace, reading = null, ...rest } = dataset
   const values = {
     ...rest,
@@ -59,6 +59,36 @@ export const createDataset: Operation<'createDataset'> = async (database, datase
       details: { id },
     })
   return stored
+}
+
+export const createDataset: Operation<'createDataset'> = async (database, { fileName, ...dataset }) => {
+  const stored = await storeDataset(database, dataset)
+  // A crash before this leaves the file listed under the name of its data set.
+  if (fileName !== undefined)
+    await database.query((db) =>
+      db
+        .update(datasetFiles)
+        .set({ name: storable(fileName) })
+        .where(
+          and(
+            eq(datasetFiles.datasetId, stored.id),
+            eq(datasetFiles.createdAt, fromEpochMs(stored.createdAt)),
+          ),
+        ),
+    )
+  return stored
+}
+
+/** Newest first. Index: `dataset_files_pkey`. */
+export const listDatasetFiles: Operation<'listDatasetFiles'> = (database, id) => {
+  const { datasetId, name, bytes, rows, createdAt } = datasetFiles
+  return database.query((db) =>
+    db
+      .select({ name, bytes, rows, createdAt: epochMs(createdAt) })
+      .from(datasetFiles)
+      .where(eq(datasetId, id))
+      .orderBy(desc(createdAt)),
+  )
 }
 
 type Row = PgInsertValue<typeof datasets>

@@ -16,9 +16,12 @@ import { haveSameValues, latestReplacement } from './replacements.ts'
 const since = `to_timestamp($1::float8 / 1000)`
 const latest = (column: string): string => `(array_agg(${column} order by at desc, id desc))[1]`
 /** `detail` tells apart the failures that have the same id and time. */
-const countAndTimes = (detail = 'null'): string => `
+const countAndTimes = (
+  detail = 'null',
+  key = `concat_ws(' ', id, ${epochMsText('at')}, ${detail})`,
+): string => `
   jsonb_agg(
-    jsonb_build_object('key', concat_ws(' ', id, ${epochMsText('at')}, ${detail}), 'id', id, 'at', ${epochMsText('at')})
+    jsonb_build_object('key', ${key}, 'id', id, 'at', ${epochMsText('at')})
     order by at, id
   ) as occurrences,
   count(*)::int as count, ${epochMsText('min(at)')} as "firstAt", ${epochMsText('max(at)')} as "lastAt"`
@@ -145,6 +148,21 @@ const failedItems: Statement = {
     ${answer('(select count(*) >= $2 from recent)')}`,
 }
 
+// Index: `doubtful_runs_finished`.
+const doubtfulRuns: Statement = {
+  name: 'group_doubtful_runs',
+  text: `
+    with recent as materialized (
+      select run_id as id, (select dag_id from runs where id = run_id), key, operator_id, code, message, finished_at as at
+      from doubtful_runs where finished_at >= ${since} order by finished_at desc limit $2
+    ), groups as (
+      select (select name from dags where id = dag_id) as subject, operator_id as "operatorId", code,
+        ${latest('message')} as message, ${latest('id')} as "latestRunId", ${countAndTimes('null', 'key')}
+      from recent group by dag_id, operator_id, code
+    )
+    ${answer('(select count(*) >= $2 from recent)')}`,
+}
+
 // Index: `schedule_firings_skipped_events`. A superseded firing has a successor, and a disabled schedule is meant to skip.
 const skippedEvents: Statement = {
   name: 'group_skipped_events',
@@ -214,6 +232,7 @@ const groupBy =
 
 export const groupFailedRuns = groupBy<RunFailureGroup>(failedRuns)
 export const groupFailedItems = groupBy<RunFailureGroup>(failedItems)
+export const groupDoubtfulRuns = groupBy<RunFailureGroup>(doubtfulRuns)
 export const groupSkippedEvents = groupBy<FailureGroup>(skippedEvents)
 export const groupFailedCalls = groupBy<CallFailureGroup>(failedCalls)
 export const groupUndeliveredNotifications = groupBy<FailureGroup>(undelivered)

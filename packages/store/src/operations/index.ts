@@ -32,6 +32,7 @@ export {
   isDatasetFileUsed,
   findDatasetWriter,
   findNamedDatasets,
+  listDatasetFiles,
   listDatasets,
 } from './datasets.ts'
 export { deleteDag, findDagHead, listDagCallers, listProjectDags, setDagArchive } from './dag-heads.ts'

@@ -1,5 +1,5 @@
 import { sql } from 'drizzle-orm'
-import { bigint, check, index, jsonb, pgSequence, pgTable, text, uuid } from 'drizzle-orm/pg-core'
+import { bigint, check, index, jsonb, pgSequence, pgTable, primaryKey, text, uuid } from 'drizzle-orm/pg-core'
 import type { DatasetColumn, DatasetReading, DatasetRecord } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { owningTeam } from './teams.ts'
@@ -54,3 +54,18 @@ export const datasetWriters = pgTable('dataset_writers', {
   dueAt: instant('due_at'),
   trigger: text('trigger').notNull(),
 })
+
+/** The latest uploads and writes of each data set. The trigger `dataset_file_added` keeps it. */
+export const datasetFiles = pgTable(
+  'dataset_files',
+  {
+    datasetId: bigint('dataset_id', { mode: 'number' })
+      .notNull()
+      .references(() => datasets.id, { onDelete: 'cascade' }),
+    createdAt: instant('created_at').notNull(),
+    name: text('name').notNull(),
+    bytes: bigint('bytes', { mode: 'number' }).notNull(),
+    rows: bigint('rows', { mode: 'number' }),
+  },
+  (table) => [primaryKey({ name: 'dataset_files_pkey', columns: [table.datasetId, table.createdAt] })],
+)

@@ -3,7 +3,7 @@ export { attempts } from './attempts.ts'
 export { acknowledgedOccurrences, acknowledgements, rerunFailures } from './attention.ts'
 export { callChanges } from './call-changes.ts'
 export { dagVersions, dags, formerDagNames } from './dags.ts'
-export { datasets, datasetsIdSequence, datasetWriters } from './datasets.ts'
+export { datasetFiles, datasets, datasetsIdSequence, datasetWriters } from './datasets.ts'
 export { iris, irisDatasets } from './iris.ts'
 export { itemFailures } from './item-failures.ts'
 export { looseFiles } from './loose-files.ts'
@@ -45,3 +45,4 @@ export {
   taskResults,
   taskResultsChangeSequence,
 } from './task-results.ts'
+export { doubtfulRuns, outputHistories, unjudgedRuns } from './verdicts.ts'

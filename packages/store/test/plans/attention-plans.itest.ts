@@ -23,6 +23,7 @@ beforeAll(async () => {
     update operator_tasks set result = result || '{"warnings": [{"code": "items_failed", "message": "1 of 2"}]}'
     where state = 'succeeded';
     insert into item_failures select id, 0, finished_at from runs where state = 'succeeded';
+    insert into doubtful_runs select id, id, finished_at, 'read', 'fewer_rows', '' from runs where state = 'succeeded';
     analyze`)
   explained = await ExplainedDatabase.open(database.url)
 })
@@ -35,6 +36,7 @@ test.each([
   // It reads twice as many pages if another transaction keeps PostgreSQL from pruning the rows updated above.
   ['groupFailedRuns', 'runs_failed', 1_200],
   ['groupFailedItems', 'item_failures_finished', 1_200],
+  ['groupDoubtfulRuns', 'doubtful_runs_finished', 300],
   ['groupFailedCalls', 'task_calls_failed', 40],
   ['groupUndeliveredNotifications', 'notifications_list_by_state', 40],
 ])('%s reads the latest failures from %s, and reports the cut', async (name, index, maxPages) => {

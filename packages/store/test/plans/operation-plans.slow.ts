@@ -271,6 +271,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
     { what: 'in the place of another', run: (store) => store.createDataset({ ...newDataset, id: 5 }) },
   ],
   deleteDataset: [{ what: 'one', run: (store) => store.deleteDataset(7) }],
+  listDatasetFiles: [{ what: 'one', run: (store) => store.listDatasetFiles(5) }],
   findDatasetWriter: [{ what: 'one', run: (store) => store.findDatasetWriter(5) }],
   isDatasetFileUsed: 'a removal by hand reads every run',
   findDatasets: [

@@ -21,6 +21,7 @@ export const undatedKinds: Partial<Record<AttentionSource, readonly AttentionIte
 export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
   failed_runs: 'dag',
   failed_items: 'dag',
+  doubtful_runs: 'dag',
   pending_approvals: 'dag',
   failed_firings: 'schedule',
   skipped_events: 'schedule',

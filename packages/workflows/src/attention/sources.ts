@@ -152,13 +152,18 @@ const toUnplacedItem = (work: UnplacedWork): FoundItem => ({
 
 const runs: Source = async (deps, window) => {
   const store = requireStore(deps)
-  const [failed, partial] = await Promise.all([store.groupFailedRuns(window), store.groupFailedItems(window)])
+  const [failed, partial, doubtful] = await Promise.all([
+    store.groupFailedRuns(window),
+    store.groupFailedItems(window),
+    store.groupDoubtfulRuns(window),
+  ])
   const items = [
     ...(deps.listUnplaced?.() ?? []).map(toUnplacedItem),
     ...failed.groups.map((group) => toRunItem('failed_runs', group)),
     ...partial.groups.map((group) => toRunItem('failed_items', group)),
+    ...doubtful.groups.map((group) => toRunItem('doubtful_runs', group)),
   ]
-  return { items, isCut: failed.isCut || partial.isCut }
+  return { items, isCut: failed.isCut || partial.isCut || doubtful.isCut }
 }
 
 const tasks: Source = async (deps, window) => {

@@ -67,6 +67,8 @@ export const firingView = (firing: FiringRecord): FiringView => ({
   reason: firing.reason,
   message: firing.message,
   run_id: firing.state === 'started' && firing.kind === 'run' ? firing.id : null,
+  ...(firing.runState && { run_state: firing.runState }),
+  ...(firing.isDoubtful && { is_doubtful: true }),
   task_id: firing.state === 'started' && firing.kind === 'task' ? firing.id : null,
   created_at: isoOf(firing.createdAt),
   started_at: isoOrNull(firing.startedAt),

@@ -15,6 +15,7 @@ import {
   readMaterialize,
   readOutcomeSettings,
   readSensitivity,
+  readSilence,
   refuseIdleSettings,
 } from './operator-kinds.ts'
 import { readOperatorSettings } from './operator-settings.ts'
@@ -128,6 +129,7 @@ function checkOperator(
     allowsFailure,
     materializes: readMaterialize(kind, site),
     sensitivity: readSensitivity(site),
+    silence: readSilence(site),
     algoName: work.algoName ?? '',
     executor,
     params: work.params ?? {},
@@ -179,6 +181,7 @@ const unreadOperator = {
   skipsOnTimeout: false,
   allowsFailure: false,
   materializes: false,
+  silence: [],
   sensitivity: null,
   algoName: '',
   executor: '',

@@ -1,5 +1,5 @@
 /** Which kind an operator is, and which settings that kind can use. */
-import type { JsonValue, PlanWait } from '@celeriac/core'
+import { isVerdict, verdicts, type JsonValue, type PlanWait } from '@celeriac/core'
 import { show } from '../../values/show-value.ts'
 import { yaml11Value } from '../../values/yaml11-values.ts'
 import { present } from '../yaml/yaml-tree.ts'
@@ -113,6 +113,17 @@ export function readSensitivity({ details, path, problems }: OperatorSite): Chec
     problems.add({ code: 'ignored_key', message, path: [...path, 'sensitive'] })
   }
   return 'all'
+}
+
+/** Reads one code of a verdict, or a list of them. Anything else is only a warning, as for `materialize`. */
+export function readSilence({ details, path, problems }: OperatorSite): string[] {
+  return [present(details, 'silence')?.value ?? []].flat().flatMap((code) => {
+    if (typeof code === 'string' && isVerdict(code)) return code
+    const message = `${show(code)} is ignored: silence takes the codes of verdicts, such as input_unchanged`
+    const suggestion = typeof code === 'string' ? problems.nearest(code, Object.keys(verdicts)) : undefined
+    problems.add({ code: 'ignored_key', message, path: [...path, 'silence'], suggestion })
+    return []
+  })
 }
 
 /** Reads `on_timeout` and `allow_failure`. */

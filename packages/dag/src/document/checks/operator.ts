@@ -37,6 +37,7 @@ export interface CheckedOperator {
   readonly skipsOnTimeout: boolean
   readonly allowsFailure: boolean
   readonly materializes: boolean
+  readonly silence: readonly string[]
   readonly sensitivity: Sensitivity | null
   /** As it was written. The manifest has the canonical name. */
   readonly algoName: string

@@ -51,7 +51,8 @@ export function readNotify(
   if (deadlineMs === null && valueOf('deadline') !== null)
     warn(problems, [...path, 'deadline'], `deadline is ignored: it ${deadlineRule}`)
   const deadline = valueOf('on_deadline') === null ? failure : targetsOf('deadline')
-  return { failure, success: targetsOf('success'), deadline, deadlineMs }
+  const doubt = targetsOf('doubt')
+  return { failure, success: targetsOf('success'), deadline, deadlineMs, ...(doubt.length > 0 && { doubt }) }
 }
 
 export function readTargets(

@@ -36,6 +36,7 @@ class Settings(TypedDict, total=False):
     cache: bool
     materialize: bool
     sensitive: bool | Literal["inputs"]
+    silence: str | list[str]
     pool: str
     priority: int
     resources: Mapping[str, Any]

@@ -21,7 +21,7 @@ const owningTeam = sql`coalesce(
 
 export const listNotifications: Operation<'listNotifications'> = async (
   database,
-  { state, runId, withoutApprovals, ...page },
+  { state, runId, withoutApprovals, withoutDoubts, ...page },
 ) => {
   const { after, rowLimit, toPage } = readPageRequest('notifications', ['instant', 'uuid'], page)
   const filter = and(
@@ -31,6 +31,7 @@ export const listNotifications: Operation<'listNotifications'> = async (
     state === undefined ? undefined : eq(notifications.state, state),
     runId === undefined ? undefined : eq(notifications.runId, runId),
     withoutApprovals === true ? ne(notifications.event, 'approval') : undefined,
+    withoutDoubts === true ? ne(notifications.event, 'doubt') : undefined,
     isVisible(owningTeam, page),
   )
   const rows = await database.query((db) =>

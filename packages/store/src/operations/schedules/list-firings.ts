@@ -4,17 +4,21 @@ import { readPageRequest } from '../../page.ts'
 import { isUuid } from '../../uuid.ts'
 import { firingColumns } from './columns.ts'
 
+const outcomeColumns = `
+  (select state from runs where id = f.id) as "runState",
+  exists (select from doubtful_runs where run_id = f.id offset 0) as "isDoubtful"`
+
 const firstPage: Statement = {
   name: 'list_firings',
   text: `
-    select ${firingColumns} from schedule_firings f where f.schedule_id = $1
+    select ${firingColumns}, ${outcomeColumns} from schedule_firings f where f.schedule_id = $1
     order by f.due_at desc, f.id desc limit $2`,
 }
 
 const laterPage: Statement = {
   name: 'list_firings_after',
   text: `
-    select ${firingColumns} from schedule_firings f
+    select ${firingColumns}, ${outcomeColumns} from schedule_firings f
     where f.schedule_id = $1 and (f.due_at, f.id) < (to_timestamp($3::float8 / 1000)::timestamptz(3), $4::uuid)
     order by f.due_at desc, f.id desc limit $2`,
 }
