@@ -32,6 +32,7 @@ const detailKeys = [
   'cache',
   'materialize',
   'sensitive',
+  'silence',
   'pool',
   'priority',
   'resources',

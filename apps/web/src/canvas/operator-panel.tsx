@@ -45,6 +45,7 @@ const settings: ReadonlySet<string> = new Set<OperatorSetting>([
   'cache',
   'materialize',
   'sensitive',
+  'silence',
   'pool',
   'priority',
   'executor',

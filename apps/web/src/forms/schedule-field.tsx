@@ -7,7 +7,7 @@ import type { DagDocument } from '../document/document.ts'
 import { isEqual, objectIn } from '../document/json.ts'
 import { readForm, readTimes, writeForm } from '../pages/schedules/document-schedule.ts'
 import { NextTimes } from '../pages/schedules/next-times.tsx'
-import { PolicyFields, TimeFields } from '../pages/schedules/schedule-fields.tsx'
+import { PolicyFields, TimeFields, useTimeKinds } from '../pages/schedules/schedule-fields.tsx'
 import type { ScheduleForm } from '../pages/schedules/schedule-form.ts'
 import { useFormats } from '../ui/format.tsx'
 import { FaultLines, FieldFrame, type FieldFault } from './field-frame.tsx'
@@ -28,6 +28,7 @@ export function ScheduleField({ faults = [] }: { readonly faults: readonly Field
     isEqual(readTimes(typed.document), readTimes(document))
   const written = readForm(document, zone)
   const form = isTyped ? { ...typed.form, overlap: written.overlap, catchUp: written.catchUp } : written
+  const timeKinds = useTimeKinds(form)
   // Arrow keys pass through "no set times", so a removed schedule comes back with all its settings.
   const [removed, setRemoved] = useState<JsonValue>()
   const hasSources = form.kind === 'after' && typeof (objectIn(schedule)['after'] ?? '') === 'object'
@@ -50,7 +51,7 @@ export function ScheduleField({ faults = [] }: { readonly faults: readonly Field
             onChange={({ target }) => set({ kind: target.value as ScheduleForm['kind'] })}
           >
             <option value="after">{t(hasSources ? 'onEvents' : 'untimed')}</option>
-            {(['cron', 'every', 'solar'] as const).map((kind) => (
+            {timeKinds.map((kind) => (
               <option key={kind} value={kind}>
                 {t(kind)}
               </option>

@@ -77,7 +77,15 @@ function Section({ section, fields, value, faults = [], onChange }: SectionProps
   )
 }
 
-function Fold({ title, isFilled, children }: { title: string; isFilled: boolean; children: ReactNode }) {
+export function Fold({
+  title,
+  isFilled,
+  children,
+}: {
+  title: string
+  isFilled: boolean
+  children: ReactNode
+}) {
   const [isOpen, setOpen] = useState(isFilled)
   return (
     <details
@@ -97,6 +105,7 @@ export function NotifyField(props: DagFieldProps) {
   const fields = [
     { key: 'on_failure', label: t('notify.on_failure'), schema: null },
     { key: 'on_success', label: t('notify.on_success'), schema: null },
+    { key: 'on_doubt', label: t('notify.on_doubt'), schema: null },
     { key: 'deadline', label: t('notify.deadline'), description: t('notify.deadlineMore'), schema: deadline },
     {
       key: 'on_deadline',

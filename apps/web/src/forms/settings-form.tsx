@@ -10,6 +10,7 @@ import { readScalar, showValue } from './param-kind.ts'
 import { readOrKeep } from './read-typed.ts'
 import { SchedulingFields, schedulingKeys } from './scheduling-fields.tsx'
 import { ConfField, ResourcesField } from './section-fields.tsx'
+import { SilenceField } from './silence-field.tsx'
 import { TypedInput } from './typed-input.tsx'
 
 /** When and how often an operator runs. */
@@ -186,6 +187,7 @@ function SettingsFields(props: SettingsFormProps) {
       )}
       <SwitchField {...props} setting="sensitive" />
       {'sensitive' in details && <SwitchField {...props} setting="sensitive_inputs" />}
+      <SilenceField {...props} />
       {(canReserve || 'resources' in details) && (
         <ResourcesField
           isJob={isJob}

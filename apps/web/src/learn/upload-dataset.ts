@@ -1,4 +1,4 @@
-import type { DatasetView } from '@celeriac/contracts/http'
+import { fileNameHeader, type DatasetView } from '@celeriac/contracts/http'
 import { api } from '../api/client.ts'
 import { queryOf, type OptionTexts } from './reading-options.ts'
 
@@ -43,7 +43,11 @@ export const uploadDataset = (
       }),
       ...(/\.parquet$/i.test(file.name) && { format: 'parquet' }),
     },
-    { signal, onProgress: ({ sent, total = 0 }) => onProgress(total && sent / total) },
+    {
+      signal,
+      headers: { [fileNameHeader]: encodeURIComponent(file.name) },
+      onProgress: ({ sent, total = 0 }) => onProgress(total && sent / total),
+    },
   )
 
 export const fileTypes = [

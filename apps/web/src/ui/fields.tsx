@@ -34,7 +34,7 @@ const validationBehavior = 'aria'
 export interface TextFieldProps extends FieldProps {
   readonly value: string
   readonly onChange: (value: string) => void
-  readonly type?: 'text' | 'password' | 'email' | 'search' | 'number' | 'date'
+  readonly type?: 'text' | 'password' | 'email' | 'search' | 'number' | 'date' | 'time'
   readonly placeholder?: string
   readonly lines?: number
   readonly isMono?: boolean

@@ -35,6 +35,7 @@ export type OperatorSetting =
   | 'cache'
   | 'materialize'
   | 'sensitive'
+  | 'silence'
   | 'pool'
   | 'priority'
   | 'executor'

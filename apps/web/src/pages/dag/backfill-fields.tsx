@@ -1,7 +1,8 @@
 import type { ScheduleView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
-import { listZones, whenText } from '../schedules/schedule-times.ts'
+import { CalendarFields } from '../schedules/calendar-fields.tsx'
+import { whenText } from '../schedules/schedule-times.ts'
 import type { BackfillForm, BackfillTimes } from './backfill-form.ts'
 import styles from './dag.module.css'
 import { DayField } from './day-field.tsx'
@@ -17,7 +18,7 @@ const reprocessKinds = ['none', 'failed', 'unknown', 'all'] as const
 
 export function BackfillFields({ form, schedules, onChange }: BackfillFieldsProps) {
   const { t } = useTranslation(['dags', 'schedules', 'common'])
-  const text = (name: 'from' | 'to' | 'cron' | 'timezone' | 'every' | 'maxActive' | 'limit' | 'version') => ({
+  const text = (name: 'from' | 'to' | 'every' | 'maxActive' | 'limit' | 'version') => ({
     value: form[name],
     onChange: (value: string) => onChange({ [name]: value }),
   })
@@ -51,25 +52,13 @@ export function BackfillFields({ form, schedules, onChange }: BackfillFieldsProp
             value: `schedule:${name}` as const,
             label: `${name}: ${whenText(when)}`,
           })),
-          { value: 'cron', label: t('schedules:cronLabel') },
-          { value: 'every', label: t('schedules:everyLabel') },
+          { value: 'cron', label: t('schedules:cron') },
+          { value: 'every', label: t('schedules:every') },
         ]}
         onChange={(times) => onChange({ times })}
       />
       {form.times === 'cron' && (
-        <div className={styles['two']}>
-          <TextField
-            isMono
-            label={t('schedules:cronLabel')}
-            hint={t('schedules:cronHint')}
-            {...text('cron')}
-          />
-          <Select
-            label={t('common:preferences.zone')}
-            choices={listZones(form.timezone)}
-            {...text('timezone')}
-          />
-        </div>
+        <CalendarFields cron={form.cron} timezone={form.timezone} onChange={onChange} />
       )}
       {form.times === 'every' && (
         <TextField isMono label={t('schedules:everyLabel')} hint="15m, 6h, 1d" {...text('every')} />

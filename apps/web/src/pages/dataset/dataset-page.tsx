@@ -19,6 +19,7 @@ import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Facts, Page } from '../../ui/page.tsx'
+import { Table } from '../../ui/table.tsx'
 import { ColumnsTable } from './columns-table.tsx'
 import { Explore } from './explore.tsx'
 import { ReadingCard } from './reading-card.tsx'
@@ -38,6 +39,16 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
   const readers = useRead(requests.getDatasetReaders(dataset.id))
   const [replacing, setReplacing] = useState<Opened | null>(null)
   const preview = useDatasetPreview(dataset.id)
+  const { files = [] } = dataset
+  // The rows come first, unless the file may have been misread.
+  const hasDoubts = (dataset.reading?.doubts.length ?? 0) > 0
+  const readingCard = dataset.reading && (
+    <ReadingCard
+      reading={dataset.reading}
+      whyNot={whyNot}
+      onReadAgain={(options) => setReplacing({ file: null, replaces: dataset, options })}
+    />
+  )
   return (
     <Page
       title={dataset.name}
@@ -60,6 +71,7 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
       <Card>
         <Facts
           facts={[
+            ...files.slice(0, 1).map(({ name }) => [t('page.file'), name] as const),
             [t('rows'), dataset.rows === null ? common('unknown') : number(dataset.rows)],
             [t('columns'), dataset.columns.length],
             [t('size'), `${bytes(dataset.bytes)} · ${dataset.format.toUpperCase()}`],
@@ -84,13 +96,7 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
         />
         <Loaded from={readers}>{(loaded) => <DatasetReaders readers={loaded} />}</Loaded>
       </Card>
-      {dataset.reading && (
-        <ReadingCard
-          reading={dataset.reading}
-          whyNot={whyNot}
-          onReadAgain={(options) => setReplacing({ file: null, replaces: dataset, options })}
-        />
-      )}
+      {hasDoubts && readingCard}
       <TableViewer
         source={createDatasetSource(dataset, preview.isError ? [] : preview.data?.rows)}
         tabKey="tab"
@@ -115,9 +121,32 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
               </Loaded>
             ),
           },
+          { id: 'files', title: t('page.files'), content: () => <Files files={files} /> },
         ]}
       />
+      {!hasDoubts && readingCard}
       {replacing !== null && <UploadDialog opened={replacing} onClose={() => setReplacing(null)} />}
     </Page>
+  )
+}
+
+function Files({ files }: { readonly files: NonNullable<DatasetView['files']> }) {
+  const { t } = useTranslation(['data', 'common'])
+  const { number, bytes } = useFormats()
+  return (
+    <>
+      <Table
+        label={t('page.files')}
+        rows={files}
+        keyOf={(file) => file.created_at}
+        columns={[
+          { title: t('page.file'), cell: ({ name }) => name },
+          { title: t('common:column.created'), cell: (file) => <When at={file.created_at} /> },
+          { title: t('rows'), cell: ({ rows }) => (rows === null ? '–' : number(rows)) },
+          { title: t('size'), cell: (file) => bytes(file.bytes) },
+        ]}
+      />
+      <p className="hint">{t('page.filesHint')}</p>
+    </>
   )
 }

@@ -9,6 +9,7 @@ import {
   ListX,
   PauseCircle,
   ServerOff,
+  TriangleAlert,
   UserCheck,
   XCircle,
   type LucideIcon,
@@ -65,6 +66,7 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
     next: ({ subject }) => ({ to: '/dags/$dag/runs', params: { dag: subject ?? '' } }),
     example: run,
   },
+  doubtful_runs: { icon: TriangleAlert, tone: 'warn', next: (item) => run(item) ?? { to: '/runs' } },
   failed_tasks: {
     icon: ListX,
     tone: 'bad',

@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next'
 import { useSession, useWhyNotInTeam } from '../../api/session.ts'
 import { Owner } from '../../app/teams.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
-import { errorText } from '../../text/server-text.ts'
+import { errorText, warningText } from '../../text/server-text.ts'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Intervals } from '../schedules/missing-intervals.tsx'
@@ -113,6 +113,7 @@ function Reason({ item: { kind, code, message, count, intervals } }: { readonly 
     return t(code === 'pending' ? 'attention.retrying' : 'attention.givenUp', { message })
   if (kind === 'queue_without_consumer' && count === 0) return t('attention.missingQueue')
   if (message === undefined) return t(`kind.${kind}.why`, { count })
+  if (kind === 'doubtful_runs') return warningText({ code: code ?? '', message })
   if (kind === 'pending_approvals') return roundFigures(message)
   return code === undefined ? message : errorText({ code, message })
 }

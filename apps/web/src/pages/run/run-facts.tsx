@@ -1,4 +1,5 @@
 import type { RunView } from '@celeriac/contracts/http'
+import { isVerdict } from '@celeriac/core'
 import { Link } from '@tanstack/react-router'
 import {
   CalendarClock,
@@ -112,7 +113,7 @@ export function RunFacts({ run, choose }: RunFactsProps) {
       <FirstApproval run={run} choose={choose} />
       <FirstFailure run={run} choose={choose} />
       <AllowedFailures run={run} choose={choose} />
-      <LastWarning run={run} choose={choose} />
+      <MainWarning run={run} choose={choose} />
     </div>
   )
 }
@@ -125,7 +126,7 @@ function RunContext({
   interval_end: end,
 }: NonNullable<RunView['context']>) {
   const { t } = useTranslation('runs')
-  const { short } = useFormats()
+  const { instant } = useFormats()
   const values = Object.entries(spellValues({ parameters, form })).map(
     ([name, value]) => `${name} = ${valueText(value)}`,
   )
@@ -133,7 +134,7 @@ function RunContext({
     <>
       {start !== end && (
         <span title={`${start} – ${end}`}>
-          {t('fact.interval', { start: short(start), end: short(end) })}
+          {t('fact.interval', { start: instant(start), end: instant(end) })}
         </span>
       )}
       {values.length > 0 && (
@@ -145,10 +146,13 @@ function RunContext({
   )
 }
 
-/** Links to the last operator that has a warning, which is usually the evaluation. */
-function LastWarning({ run, choose }: RunFactsProps) {
-  const operator = run.operators.findLast(({ warnings = [] }) => warnings.length > 0)
-  const warning = operator?.warnings?.[0]
+/** Links to the earliest verdict, or else to the last operator that has a warning, which is usually the evaluation. */
+function MainWarning({ run, choose }: RunFactsProps) {
+  const [doubted] = run.operators
+    .filter(({ warnings = [] }) => warnings.some(({ code }) => isVerdict(code)))
+    .toSorted((a, b) => (a.finished_at ?? '').localeCompare(b.finished_at ?? ''))
+  const operator = doubted ?? run.operators.findLast(({ warnings = [] }) => warnings.length > 0)
+  const warning = operator?.warnings?.find(({ code }) => doubted === undefined || isVerdict(code))
   if (operator === undefined || warning === undefined) return null
   const text = warningText(warning)
   return (

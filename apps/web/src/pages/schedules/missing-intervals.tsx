@@ -10,8 +10,8 @@ import { Card, Row, Stack } from '../../ui/page.tsx'
 const maxNamed = 3
 
 export function Intervals({ intervals }: Pick<MissingIntervalsView, 'intervals'>) {
-  const { short } = useFormats()
-  const named = intervals.slice(0, maxNamed).map(({ start, end }) => `${short(start)} – ${short(end)}`)
+  const { instant } = useFormats()
+  const named = intervals.slice(0, maxNamed).map(({ start, end }) => `${instant(start)} – ${instant(end)}`)
   return [...named, ...(intervals.length > maxNamed ? ['…'] : [])].join('; ')
 }
 

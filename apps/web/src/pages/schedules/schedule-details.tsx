@@ -8,6 +8,7 @@ import { Note } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
 import { Card, Facts, Grid, Stack } from '../../ui/page.tsx'
+import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
 import { DueTimes } from './due-times.tsx'
 import { MissingIntervals } from './missing-intervals.tsx'
@@ -113,9 +114,11 @@ function Firings({ name }: { readonly name: string }) {
               { title: t('due'), cell: ({ due_at: due }) => <When at={due} /> },
               {
                 title: t('common:column.state'),
-                cell: ({ state, cause, causes = [] }) => (
+                cell: ({ state, run_state: runState, is_doubtful: isDoubtful, cause, causes = [] }) => (
                   <>
-                    {`${t(`states.${state}`)} (${t(`causes.${cause}`)})`}
+                    {runState === undefined ? t(`states.${state}`) : <State state={runState} />}
+                    {` (${t(`causes.${cause}`)})`}
+                    {isDoubtful && <p>{t('doubtful')}</p>}
                     <Causes causes={causes} />
                   </>
                 ),

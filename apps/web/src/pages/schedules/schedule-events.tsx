@@ -71,7 +71,7 @@ export function ScheduleWhen({ when }: Pick<ScheduleView, 'when'>) {
       </p>
     )) ?? (
       <>
-        <code>{'every' in when ? t('everyValue', { interval: whenText(when) }) : whenText(when)}</code>
+        <span>{whenText(when)}</span>
         {when['after'] === 'previous' && <p className="hint">{t('afterPrevious')}</p>}
       </>
     )

@@ -1,15 +1,16 @@
 /** The two halves of a schedule's form: what it starts, and when. */
 import type { ScheduleView } from '@celeriac/contracts/http'
-import { useDeferredValue, useEffect } from 'react'
+import { useDeferredValue, useEffect, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { SourceList } from '../../forms/after-field.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
+import { CalendarFields } from './calendar-fields.tsx'
 import { DueTimes } from './due-times.tsx'
 import { argumentFaultOf, whenOf, type ScheduleForm, type TextName } from './schedule-form.ts'
-import { listZones, sourcesOf, whenText } from './schedule-times.ts'
+import { solarEvents, sourcesOf, whenText } from './schedule-times.ts'
 import styles from './schedules.module.css'
 
 interface FieldsProps {
@@ -77,20 +78,15 @@ export function TargetFields({ form, set }: FieldsProps) {
   )
 }
 
-const solarEvents = [
-  'dawn_astronomical',
-  'dawn_nautical',
-  'dawn_civil',
-  'sunrise',
-  'solar_noon',
-  'sunset',
-  'dusk_civil',
-  'dusk_nautical',
-  'dusk_astronomical',
-] as const
+/** Few people need solar times, so only a schedule that has them offers them. */
+export function useTimeKinds({ kind }: ScheduleForm): readonly ('cron' | 'every' | 'solar')[] {
+  const [firstKind] = useState(kind)
+  return [firstKind, kind].includes('solar') ? ['cron', 'every', 'solar'] : ['cron', 'every']
+}
 
 export function WhenFields({ form, set, stored }: FieldsProps & { readonly stored: ScheduleView | null }) {
   const { t } = useTranslation(['schedules', 'common'])
+  const timeKinds = useTimeKinds(form)
   const when = useDeferredValue(whenOf(form))
   const isComplete = sourcesOf(when) === null && !('solar' in when && (!form.latitude || !form.longitude))
   const isStored =
@@ -101,9 +97,7 @@ export function WhenFields({ form, set, stored }: FieldsProps & { readonly store
         label={t('kind')}
         value={form.kind}
         choices={[
-          { value: 'cron', label: t('cron') },
-          { value: 'every', label: t('every') },
-          { value: 'solar', label: t('solar') },
+          ...timeKinds.map((value) => ({ value, label: t(value) })),
           { value: 'after', label: t('onEvents') },
         ]}
         onChange={(kind) => set({ kind })}
@@ -130,16 +124,7 @@ export function TimeFields({ form, set }: FieldsProps) {
   const text = bindText({ form, set })
   return (
     <>
-      {form.kind === 'cron' && (
-        <div className={styles['two']}>
-          <TextField isMono label={t('cronLabel')} hint={t('cronHint')} {...text('cron')} />
-          <Select
-            label={t('common:preferences.zone')}
-            choices={listZones(form.timezone)}
-            {...text('timezone')}
-          />
-        </div>
-      )}
+      {form.kind === 'cron' && <CalendarFields cron={form.cron} timezone={form.timezone} onChange={set} />}
       {form.kind === 'every' && (
         <TextField isMono label={t('everyLabel')} hint="30s, 15m, 1h30m" {...text('every')} />
       )}

@@ -1,5 +1,7 @@
 import type { ScheduleView } from '@celeriac/contracts/http'
 import type { JsonObject } from '@celeriac/core'
+import i18next from 'i18next'
+import { formatWeekday, normalizeCron, parseCalendarTimes } from './calendar-times.ts'
 
 type When = ScheduleView['when']
 
@@ -11,12 +13,46 @@ export const textOf = (value: unknown, otherwise = ''): string =>
 export const sourcesOf = ({ after }: When): readonly JsonObject[] | null =>
   Array.isArray(after) ? (after as JsonObject[]) : null
 
-/** What a person reads of it: `0 2 * * * (Europe/Berlin)`, `15m`, `sunrise`. */
+export const solarEvents = [
+  'dawn_astronomical',
+  'dawn_nautical',
+  'dawn_civil',
+  'sunrise',
+  'solar_noon',
+  'sunset',
+  'dusk_civil',
+  'dusk_nautical',
+  'dusk_astronomical',
+] as const
+
+/** An unusual expression stays as it is. */
+function describeCron(cron: string): string {
+  const [, step, minute] = /^(?:\*\/([1-9]\d?)|([0-5]?\d)) \* \* \* \*$/.exec(normalizeCron(cron)) ?? []
+  if (minute !== undefined) return i18next.t('schedules:words.hourly', { minute })
+  // A step that does not divide the hour leaves a shorter last gap.
+  if (Number(step) > 1 && 60 % Number(step) === 0) return i18next.t('schedules:words.minutes', { step })
+  const times = parseCalendarTimes(cron)
+  if (times === null) return cron
+  const { repeat, time, weekdays, dayOfMonth: day } = times
+  const { language } = i18next
+  const names = weekdays.map((each) => formatWeekday(each, language, language === 'en' ? 'long' : 'short'))
+  const kind = weekdays.join('') === '12345' ? 'workdays' : repeat
+  return i18next.t(`schedules:words.${kind}`, {
+    time,
+    day,
+    days: new Intl.ListFormat(language).format(names),
+  })
+}
+
+/** The times in the language of the page, such as `every Monday at 07:00 (Europe/Berlin)`. */
 export function whenText(when: When): string {
-  if (typeof when['cron'] === 'string') return `${when['cron']} (${textOf(when['timezone'], 'UTC')})`
-  if ('every' in when) return textOf(when['every'])
+  if (typeof when['cron'] === 'string')
+    return `${describeCron(when['cron'])} (${textOf(when['timezone'], 'UTC')})`
+  if ('every' in when) return i18next.t('schedules:everyValue', { interval: textOf(when['every']) })
   const { event, latitude, longitude } = when['solar'] as Readonly<Record<string, unknown>>
-  return `${textOf(event)} (${textOf(latitude)}°, ${textOf(longitude)}°)`
+  const known = solarEvents.find((each) => each === event)
+  const name = known ? i18next.t(`schedules:solarEvents.${known}`) : textOf(event)
+  return `${name} (${textOf(latitude)}°, ${textOf(longitude)}°)`
 }
 
 /** The zone in which it was thought of. */
