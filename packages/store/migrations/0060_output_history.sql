@@ -57,6 +57,15 @@ $$;
 CREATE TRIGGER dataset_file_added AFTER INSERT OR UPDATE OF created_at ON "datasets" FOR EACH ROW
 	EXECUTE FUNCTION record_dataset_file();
 --> statement-breakpoint
+CREATE FUNCTION firing_schedule_name(p_run runs) RETURNS text
+LANGUAGE sql STABLE
+SET enable_seqscan = off
+AS $$
+	SELECT coalesce(nullif(run_schedule_name(p_run), ''), (
+		SELECT substring(r.submitted_by FROM '^schedule:(.*)$') FROM runs r WHERE r.id = coalesce(p_run.original_id, p_run.id)
+	), '')
+$$;
+--> statement-breakpoint
 CREATE FUNCTION queue_judgement() RETURNS trigger
 LANGUAGE plpgsql
 SET enable_seqscan = off
@@ -65,7 +74,7 @@ BEGIN
 	DELETE FROM unjudged_runs WHERE run_id = NEW.id;
 	DELETE FROM doubtful_runs WHERE run_id = NEW.id;
 	IF NEW.state <> 'succeeded' OR NOT is_whole_run(NEW) OR NEW.backfill_limit IS NOT NULL
-		OR coalesce(NEW.inherited ? 'isBackfill', false) OR run_schedule_name(NEW) IS NULL THEN
+		OR coalesce(NEW.inherited ? 'isBackfill', false) THEN
 		RETURN NULL;
 	END IF;
 	IF NEW.original_id IS NOT NULL THEN
@@ -99,7 +108,7 @@ BEGIN
 	END IF;
 	IF p_judgement -> 'history' <> 'null' THEN
 		INSERT INTO output_histories AS h (dag_id, schedule_name, version, history)
-		VALUES (v_run.dag_id, run_schedule_name(v_run), 1, p_judgement -> 'history')
+		VALUES (v_run.dag_id, firing_schedule_name(v_run), 1, p_judgement -> 'history')
 		ON CONFLICT ON CONSTRAINT output_histories_pkey DO UPDATE SET version = h.version + 1, history = excluded.history
 		WHERE h.version = (p_judgement ->> 'historyVersion')::int;
 		IF NOT FOUND THEN

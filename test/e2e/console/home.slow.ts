@@ -239,3 +239,27 @@ test('an admin resets a password and makes a read-only token, and a viewer canno
     'true',
   )
 })
+
+test('a weekly schedule is made without cron, and Home reports that its file has not changed', async () => {
+  await platform.api.json('POST', '/api/v1/datasets?name=orders', 'shop,amount\na,1\n', 'text/csv')
+  await register('weekly', { algo_name: 'read_file', params: { dataset: 'orders' } })
+  const console = await open()
+  const page = await console.goto('/schedules?new=weekly')
+  await page.getByRole('dialog').getByRole('textbox', { name: 'Name' }).fill('mondays')
+  await page.getByRole('button', { name: 'every day Repeat' }).click()
+  await page.getByRole('option', { name: 'every week' }).click()
+  await page.getByLabel('Time of day').fill('07:00')
+  expect(await console.findings()).toEqual([])
+  await page
+    .getByRole('dialog')
+    .getByRole('button', { name: /^(Save|Create)/ })
+    .click()
+  await page.getByText('every Monday at 07:00').waitFor()
+  for (const _ of [1, 2])
+    await platform.api.waitFor((await call('POST', 'schedules/mondays/trigger')).run_id, ['succeeded'])
+  await console.goto('/schedules?schedule=mondays')
+  await page.getByRole('region', { name: 'Past times' }).getByText('doubtful result').waitFor()
+  await console.goto('/')
+  await causes(page).getByRole('link', { name: 'Check the result' }).click()
+  await page.getByRole('button', { name: /^step: data set "orders" is the same/ }).waitFor()
+})

@@ -215,11 +215,12 @@ export const firingTable = (firings: readonly FiringView[], zone: string, io: Io
         paint: (cell, { state }) => (state === 'failed' ? io.paint('red', cell) : cell),
       },
       { title: 'run or task', value: ({ run_id: run, task_id: task }) => run ?? task ?? '' },
-      { title: 'outcome', value: (firing) => (firing.is_doubtful ? 'doubtful' : (firing.run_state ?? '')) },
       {
-        title: 'why',
-        value: ({ reason, message, causes = [] }) =>
-          [reason, message, causes.map(causeText).join('; ')].filter(Boolean).join(': '),
+        title: 'outcome',
+        value: ({ reason, message, causes = [], run_state: state, is_doubtful: isDoubtful }) =>
+          [isDoubtful ? 'doubtful result' : state, reason, message, causes.map(causeText).join('; ')]
+            .filter(Boolean)
+            .join(': '),
         shrinksTo: 10,
       },
     ],

@@ -9,7 +9,7 @@ const unjudged: Statement = {
   text: `
     select u.run_id as "runId", ${epochMsText('u.created_at')} as "createdAt", r.* from unjudged_runs u
     cross join lateral (
-      select version as "runVersion", dag_id as "dagId", run_schedule_name(runs) as schedule,
+      select version as "runVersion", dag_id as "dagId", firing_schedule_name(runs) as schedule,
         original_id is not null as "isReplacement", 1000 * date_part('epoch', now() - finished_at) as "waitedMs"
       from runs where id = u.run_id offset 0
     ) r
