@@ -228,3 +228,12 @@ test('the warnings of operators are printed below a run, one line each', () => {
   const run = aRun({ operators: [anOperator({ id: 'evaluate', state: 'succeeded', warnings })] })
   expect(failureLines(run, recordedIo())).toEqual(['warning evaluate: leakage: seen before'])
 })
+
+test.each([
+  ['TASK_INVALID_INPUT', 'celeriac/runner/main.py', 1],
+  ['TASK_INVALID_INPUT', 'clean.py', 2],
+  ['TASK_FAILED', 'celeriac/runner/main.py', 2],
+])('%s with a traceback through %s takes %i lines', (code, file, lines) => {
+  const error = { code, message: 'there is no column "age"', traceback: `File "${file}", line 3` }
+  expect(failureLines({ operators: [{ id: 'a', state: 'failed', error }] }, recordedIo())).toHaveLength(lines)
+})

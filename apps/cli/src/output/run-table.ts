@@ -137,7 +137,11 @@ export function failureLines(run: RunView, io: Pick<Io, 'paint'>): string[] {
     run.operators.flatMap((operator) => {
       if (operator.state !== 'failed' || operator.error === null)
         return (operator.warnings ?? []).map((warning) => warningLine(operator.id, warning, io))
-      const { code, message, traceback } = operator.error
+      const { code, message } = operator.error
+      // The message of a refusal says it all. Only a traceback of the user's code is worth showing, and it has no runner.
+      const isRefusal =
+        /^TASK_INVALID_(INPUT|PARAMS)$/.test(code) && operator.error.traceback?.includes('celeriac/runner/')
+      const traceback = isRefusal ? null : operator.error.traceback
       return [
         `${io.paint('red', '✗')} ${operator.id}${operator.allow_failure ? ' (failure allowed)' : ''}: ${code}: ${code === 'TASK_REJECTED' ? oneLine(message) : message}`,
         ...(traceback ?? '')
