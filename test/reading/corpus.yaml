@@ -228,6 +228,10 @@ amounts, answers and codes:
   text: "fee,paid,sku\n$15,yes,4758E12\n12%,no,12E3\n"
   table: { fee: [string, $15, 12%], paid: [string, 'yes', 'no'], sku: [float, 4758.0e+12, 12000] }
   doubts: [amounts, written_booleans, codes]
+a long decimal beside printed floats:
+  text: "amount,share\n12345678901234.5678,0.10000000000000001\n2.5,0.30000000000000004\n"
+  table: { amount: [float, 12345678901234.568, 2.5], share: [float, 0.1, 0.30000000000000004] }
+  doubts: [codes]
 declared types:
   text: "agent,paid,n\n007,yes,1\n+8.0,N,2\n"
   options: { types: { agent: int, paid: bool, n: string } }

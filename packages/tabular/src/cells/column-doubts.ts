@@ -60,6 +60,14 @@ export function columnDoubts(
   })
 }
 
+/** A float that was printed with many digits loses nothing. */
+function isRounded(text: string): boolean {
+  const [, whole, places] = /^[-+]?(\d{1,20})[.,](\d{0,60}[1-9])0*$/.exec(text) ?? []
+  if (places === undefined || text.length <= 16) return false
+  const digits = `${whole}.${places}`
+  return digits !== String(Number(digits)) && digits !== Number(digits).toFixed(places.length)
+}
+
 function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table): Finding | null {
   const examples = examplesOf(survey)
   const code = examples.find((text) => /^\d{2,}E\d+$/i.test(text))
@@ -68,6 +76,14 @@ function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table)
       code: 'codes',
       value: code,
       message: 'was read as a number with an exponent, but may be a code',
+      choices: [[option('types', `${survey.name}:string`)]],
+    }
+  const long = examples.find(isRounded)
+  if (long !== undefined && survey.declared === undefined)
+    return {
+      code: 'codes',
+      value: long,
+      message: 'has more digits than a float keeps, and was rounded',
       choices: [[option('types', `${survey.name}:string`)]],
     }
   const value = examples.find((text) => text.includes('.'))

@@ -9,6 +9,7 @@ from ..context import Context
 from ..errors import InvalidInput, did_you_mean
 from ..preparing.preparation import in_one_type, write_rows
 from ..tabular.columns import refuse
+from ..tabular.decimals import describe_rounding
 
 
 def run(ctx: Context) -> None:
@@ -17,6 +18,11 @@ def run(ctx: Context) -> None:
     ctx.progress(0, 2, "appending")
     tables = {f"t{port + 1}": ctx.table(port).read() for port in ctx.wired_ports()}
     out = pa.table({name: stacked(name, list(tables.values())) for name in kept_names(ctx, tables)})
+    floats = {field.name for field in out.schema if pa.types.is_floating(field.type)}
+    for table in tables.values():
+        for name in table.column_names:
+            if name in floats and (loss := describe_rounding(name, table[name])):
+                ctx.warn("value_rounded", f"{loss}; make the column a decimal in all tables")
     if source := ctx.params["source_col"]:
         refuse(out, [source], "source_col")
         out = out.append_column(source, pa.chunked_array([pa.repeat(name, t.num_rows) for name, t in tables.items()]))

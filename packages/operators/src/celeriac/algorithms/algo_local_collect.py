@@ -20,6 +20,7 @@ from ..preparing.preparation import find_common_type, integer_as_decimal
 from ..python_operator.file_ports import gather_files
 from ..runtime.compat import zip
 from ..storage import inventory, references, storage
+from ..tabular.decimals import describe_rounding
 from ..values import LARGEST_INTEGER
 
 PART_BYTES = 16 << 20
@@ -126,9 +127,14 @@ def read_parts(ctx: Context, uris: dict[int, str], schema: pa.Schema) -> Iterato
     """Joins small tables, because a row group for each would make the file slow to read."""
     held: list[pa.RecordBatch] = []
     size = 0
+    floats = [each.name for each in schema if pa.types.is_floating(each.type)]
     for done, (index, uri) in enumerate(uris.items()):
         ctx.progress(len(uris) + done, 2 * len(uris), f"appending item {index}")
         for batch in read_batches(uri):
+            for name in list(floats):
+                if loss := describe_rounding(name, batch[name]):
+                    ctx.warn("value_rounded", f"in item {index}, {loss}; make the column a decimal in all items")
+                    floats.remove(name)
             held.append(pa.record_batch([convert(batch[each.name], each, index) for each in schema], schema=schema))
             size += held[-1].nbytes
             if size >= PART_BYTES or len(held) >= PART_BATCHES:

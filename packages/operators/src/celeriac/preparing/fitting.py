@@ -11,6 +11,7 @@ from ..context import Context
 from ..errors import InvalidInput
 from ..table_output import can_stream, is_large, write_transformed
 from ..tabular.columns import require
+from ..tabular.decimals import describe_rounding, is_long_decimal
 from ..transforms import Transform
 from .column_reader import ColumnReader
 from .labelled_rows import with_label
@@ -41,6 +42,8 @@ def fit_or_apply(
     table = ColumnReader(source) if is_unread else source.read(source.schema.names)
     found, uri = fitted_or_wired(ctx, lambda: fit(ctx, with_label(table, ctx.params.get("y_col"))))
     transform = cast(Fitted, found)
+    if transform.kind == "derive":
+        _warn_of_rounded_inputs(ctx, transform)
     ctx.progress(1, 3, "transforming", at_once=True)
     if is_unread and can_stream(source, transform):
         ctx.metric("rows", write_transformed(ctx, transform, uri)["rows"])
@@ -60,6 +63,14 @@ def fit_or_apply(
     ctx.metric("rows", table.num_rows)
     ctx.progress(3, 3, "written")
     return transform
+
+
+def _warn_of_rounded_inputs(ctx: Context, transform: Transform) -> None:
+    """Expressions compute with floats, because a served model gets nothing else."""
+    source, names = ctx.table(0), transform.columns
+    for name in (field.name for field in source.schema if is_long_decimal(field.type) and field.name in names):
+        if loss := describe_rounding(name, source.read([name]).column(0)):
+            ctx.warn("value_rounded", f"{loss}; to compute with every digit, use the sql operator")
 
 
 def fitted_or_wired(ctx: Context, fit: Callable[[], Transform]) -> tuple[Transform, str]:

@@ -15,6 +15,7 @@ from ..dataframes.frame_notes import OBJECT, Note, Notes, drop_place
 from ..dataframes.frames import find_nullable_dtype, would_be_rounded
 from ..steps.source import Source
 from ..tabular.columns import is_text
+from ..tabular.decimals import describe_rounding
 
 WARNING_CODE = "frame_changed"
 _READS_INDEX = re.compile(r"\.index\b(?!\()|\.at\[|\.loc\[+\d|reset_index\(\)|t_index=True|\.(reindex|idxmax|idxmin)\(")
@@ -46,6 +47,10 @@ def choose_notes(ctx: Context, port: int, table: pa.Table, source: Source, *, is
     notes.update({"is_pandas": is_pandas, "columns": columns})
     if is_quiet:
         return notes
+    for name in () if container.startswith("polars") else table.column_names:
+        if columns.get(name, {}).get("parse") == "float" and (loss := describe_rounding(name, table[name])):
+            advice = "set frames to plain and take a DataFrame to get Decimal objects, or cast the column to text first"
+            ctx.warn("value_rounded", f"{loss}; {advice}")
     messages = [f"{loss}. Convert it to a plain type first" for loss in stored.get("losses", [])]
     messages += [] if container.startswith("polars") else _list_losses(table, stored, notes, code)
     returned = find_container(stored)

@@ -80,7 +80,19 @@ def _find_code(name: str, survey: ColumnSurvey) -> _Finding | None:
     if code := next((text for text in examples if re.fullmatch(r"[0-9]{2,}[eE][0-9]+", text)), None):
         message = "was read as a number with an exponent, but may be a code"
         return _Finding("codes", code, message, [{"types": {name: "string"}}])
+    if long := next(filter(_is_rounded, examples), None):
+        message = "has more digits than a float keeps, and was rounded"
+        return _Finding("codes", long, message, [{"types": {name: "string"}}])
     return None
+
+
+def _is_rounded(text: str) -> bool:
+    """A float that was printed with many digits loses nothing."""
+    found = re.fullmatch(r"[-+]?([0-9]{1,20})[.,]([0-9]{0,60}[1-9])0*", text) if len(text) > 16 else None
+    if found is None:
+        return False
+    digits = f"{found[1]}.{found[2]}"
+    return digits not in (repr(float(digits)), f"{float(digits):.{len(found[2])}f}")
 
 
 def _find_doubtful_point(survey: ColumnSurvey) -> _Finding | None:
