@@ -205,6 +205,7 @@ export class Engine {
     this.#runs.stop()
     this.#state.dispatcher.placement.stop()
     this.#state.dispatcher.itemLists.stop()
+    this.#state.dispatcher.lastValues.stop()
     await this.#state.database.stop()
     await this.#partitions.stop()
     const cancelRequeue = this.#state.clock.after(lastBatchMs, () => this.#partitions.requeueEnded())

@@ -6,6 +6,8 @@ import { z } from 'zod'
  * A parent has one connection. A child has control, stdout and stderr; the last two carry raw bytes after their hello.
  */
 export const maxFrameBytes = 1_048_576
+/** A result may hold the lists of a `for_each`. */
+export const maxResultFrameBytes = 16 * maxFrameBytes
 /** A hello is a few hundred bytes; nobody unauthenticated gets to fill a larger buffer. */
 export const maxHelloBytes = 8_192
 

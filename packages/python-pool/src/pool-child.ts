@@ -7,6 +7,7 @@ import {
   parseChildFrame,
   type ChildFrame,
   type ExitedFrame,
+  maxResultFrameBytes,
   type MemoryFrame,
   type ProgressFrame,
   type RequestFrame,
@@ -173,7 +174,7 @@ export class PoolChild {
   }
 
   #converse(): void {
-    const decoder = new FrameDecoder()
+    const decoder = new FrameDecoder(maxResultFrameBytes)
     const read = (chunk: Buffer): void => {
       if (this.#fault !== null) return
       decoder.push(chunk)

@@ -23,6 +23,7 @@ function valueNames({ flow, taskName, algoName, params }: Operator): readonly st
   if (flow === 'run' && params['output'] === undefined) return ['run_id']
   if (flow !== null) return flowValues[flow]
   if (taskName !== null) return ['result', '']
+  if (algoName === 'last_value' || algoName === 'algo_local_last_value') return ['result', 'run_id']
   return algoName === 'values' || algoName === 'algo_local_values' ? ['items', 'count'] : ['']
 }
 

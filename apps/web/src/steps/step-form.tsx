@@ -25,7 +25,7 @@ export interface StepFormProps extends Omit<ParamFormProps, 'params'> {
 
 const shownWithCode = ['code', 'file', 'bundle']
 const forScripts = ['args', 'allow_options', 'env']
-const forFunctions = ['params', 'schema', 'function', 'row_wise', 'reads']
+const forFunctions = ['params', 'schema', 'function', 'row_wise', 'reads', 'returns']
 const shownApart = new Set([
   ...shownWithCode,
   ...forScripts,

@@ -1,5 +1,8 @@
 import { writeResult } from '@celeriac/celery/protocol'
 import {
+  maxItemListsBytes,
+  maxMessageBytes,
+  maxTaskBytes,
   maxValuesBytes,
   withRoomForForm,
   type AttemptOutcome,
@@ -73,6 +76,24 @@ const modelDaysSchema = z.object({
   ),
 })
 
+const measureLists = (values: JsonObject = {}): number =>
+  encodeJson(Object.entries(values).filter(([, value]) => Array.isArray(value))).byteLength
+
+/** Only the worker knows which lists a `for_each` repeats over, so any list may use their room here. */
+function fitsValueLimits(values: JsonObject): boolean {
+  const excess = encodeJson(values).byteLength - maxValuesBytes
+  return excess <= 0 || excess <= Math.min(measureLists(values), maxItemListsBytes)
+}
+
+function withRoomForLists(message: OutgoingMessage, { values }: TaskResult): OutgoingMessage {
+  const { body, maxBytes = maxMessageBytes } = message
+  if (body.byteLength <= maxBytes) return message
+  return {
+    ...message,
+    maxBytes: Math.min(maxBytes + Math.min(measureLists(values), maxItemListsBytes), maxTaskBytes),
+  }
+}
+
 /** An operator returns this, and it is also the `result` of its SUCCESS message. */
 export const taskResultSchema = z.object({
   outputs: z.record(z.string().regex(/^\d+$/), artifactSchema).default({}),
@@ -81,10 +102,7 @@ export const taskResultSchema = z.object({
   // An executor of the user's may return fields of these three names that mean something else.
   reuse: reuseSchema.optional().catch(undefined),
   warnings: z.array(operatorWarningSchema).optional().catch(undefined),
-  values: jsonObject
-    .refine((values) => encodeJson(values).byteLength <= maxValuesBytes)
-    .optional()
-    .catch(undefined),
+  values: jsonObject.refine(fitsValueLimits).optional().catch(undefined),
   values_form: valueFormSchema.optional().catch(undefined),
   deployment: jsonObject.optional(),
   written_dataset: writtenDatasetSchema.optional(),
@@ -192,9 +210,12 @@ export function encodeOutcome(
 ): OutgoingMessage {
   switch (outcome.status) {
     case 'succeeded':
-      return withRoomForForm(
-        encodeMeta(taskId, replyTo, 'SUCCESS', outcome.result as unknown as JsonObject, null, runner),
-        outcome.result.values_form,
+      return withRoomForLists(
+        withRoomForForm(
+          encodeMeta(taskId, replyTo, 'SUCCESS', outcome.result as unknown as JsonObject, null, runner),
+          outcome.result.values_form,
+        ),
+        outcome.result,
       )
     case 'failed': {
       const { failure, retryable } = outcome

@@ -39,6 +39,7 @@ const task = contracts.encodeTaskMessage(
       context,
       cache: { dag: 'd1', refresh: true },
       viewPorts: [0],
+      itemLists: ['paths'],
       resources,
       jobResources: { ...resources, gpu: 2 },
       conf: { 'spark.sql.shuffle.partitions': '64' },

@@ -21,7 +21,8 @@ export const readingDoubts = {
   written_dates: 'Dates such as `31.01.2024` stay text. Set `date_format`, or `types` for nanosecond times.',
   day_or_month: 'Dates such as `01/02/2024` are ambiguous, and stay text. Set `date_format`.',
   written_booleans: 'Words such as `yes` and `no` stay text. Declare the column as `bool` in `types`.',
-  codes: 'A possible code, such as `4758E12` or `"12"` in uploaded JSON, was read as a number. Set `types`.',
+  codes:
+    'A possible code, such as `4758E12` or `"12"` in uploaded JSON, was read as a number, or a long decimal was rounded. Set `types`.',
   nested_columns: 'Nested columns, such as lists, were left out. Flatten the file if you need them.',
   renamed_columns: 'Empty or repeated column names became names such as `c2` and `a_2`. Set `rename`.',
   second_header: 'The first data row looks like part of the header. Set `header_rows` or `skip_rows`.',
@@ -91,7 +92,9 @@ export const warningCodes = {
     value_masked:
       'A secret in a value, report or file became `***`, or a NUL character was replaced. Pass secrets through connections.',
     value_left_out: 'A response or query value is too large or invalid to pass on. Request less or fix it.',
-    value_rounded: 'A condition rounded an integer that exceeds 64 bits. Compare it as text.',
+    value_rounded:
+      'A long decimal lost digits as a float, or a condition rounded an integer that exceeds 64 bits. Cast it to text, or round it first.',
+    no_last_value: '`last_value` used its default. Unless this is the first run, check its `name` and `key`.',
     text_left_out: 'Items gave both numbers and text, and the table has only the numbers. Use one type.',
     items_failed: 'Items failed, which `allow_failure: items` permits. Fix the cause and rerun them.',
     null_for_item: 'An item gave no value, so a reader gets null. To drop it, set `allow_failure: items`.',

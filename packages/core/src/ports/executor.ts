@@ -23,6 +23,8 @@ export interface OperatorAttempt {
   readonly cache?: CacheRequest
   /** The output ports on which a table may be committed as a view. An executor may ignore it. */
   readonly viewPorts?: readonly number[]
+  /** The names of the values that a `for_each` repeats over. Python operators and algorithms give them more room. */
+  readonly itemLists?: readonly string[]
   readonly outputPrefix: string
   readonly artifactRoot: string
   readonly datasets: Readonly<Record<string, JsonValue>>

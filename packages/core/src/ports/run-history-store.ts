@@ -1,5 +1,6 @@
 import type { RunContext } from '../runs/run-context.ts'
 import type { HoldReason, RunOrigin } from '../runs/run-origin.ts'
+import type { LastValue, LastValueName } from '../values/last-value.ts'
 
 export interface HeldVersion {
   readonly operatorId: string
@@ -37,6 +38,13 @@ export interface RunHistoryStore {
   listOpenBackfillRuns(
     dagId: string,
   ): Promise<readonly { readonly id: string; readonly context: RunContext }[]>
+  /**
+   * The newest value that another successful run of the same DAG has left. A backfill, a replacement and a later attempt
+   * get the newest one of an earlier due time.
+   */
+  findLastValue(
+    query: LastValueName & { readonly runId: string; readonly attempt: number },
+  ): Promise<LastValue | null>
   /** The span of the DAG's scheduled and backfill runs that retention has deleted, or null if there are none. */
   findDeletedDueSpan(dagId: string): Promise<DueSpan | null>
   /** The model versions that the run's latest attempts registered without changing what is served, until they get an alias. */

@@ -39,7 +39,7 @@ export function skipEffects(draft: RunDraft, task: OperatorTask): boolean {
   try {
     const filled = rules && withRunValues(operator, draft)
     if (filled) rules.checkParams(filled)
-    const params = filled && rules.showParams(filled, listReferred(draft, operator, task))
+    const params = filled && rules.showParams(filled, listReferred(draft, filled, task))
     finishDry(draft, task, { effects, ...(params && { params }) })
   } catch (error) {
     if (!isAppError(error)) throw error

@@ -9,7 +9,7 @@ import type { FinalOperatorTaskState } from '../state-machine/states.ts'
 import { placeholdersIn, placeholdersOf } from './template.ts'
 import { countedAs } from '../plans/trigger-rules.ts'
 import { listForm, partOf, type ValueForm } from '../encoding/value-form.ts'
-import { gapRuleOf, maxValuesBytes, showJson, valuesOf } from './values.ts'
+import { findItemLists, gapRuleOf, maxItemListsBytes, maxValuesBytes, showJson, valuesOf } from './values.ts'
 import { withSkippedWrites } from '../runs/work-identity.ts'
 import { liftVerdicts } from '../verdicts/result-verdicts.ts'
 
@@ -114,14 +114,16 @@ function listValues(draft: ItemSource, task: OperatorTask, items: readonly Opera
   const lists: [string, JsonValue][] = []
   const forms: [string, ValueForm][] = []
   const gaps: [string, number[]][] = []
-  let room = maxValuesBytes
+  const repeated = findItemLists(draft.plan, draft.operator(task.ordinal))
+  const room = { values: maxValuesBytes, itemLists: maxItemListsBytes }
   for (const name of new Set([...referred, ...tested, ...offered])) {
+    const kind = repeated.includes(name) ? 'itemLists' : 'values'
     // Each entry takes two characters at least, so a list that cannot fit is not even built.
-    if (rows.length * 2 > room) break
+    if (rows.length * 2 > room[kind]) continue
     const list = rows.map((row) => (Object.hasOwn(row, name) ? (row[name] ?? null) : null))
     const size = name.length + JSON.stringify(list).length
-    if (size > room) continue
-    room -= size
+    if (size > room[kind]) continue
+    room[kind] -= size
     lists.push([name, list])
     if (list.includes(null))
       gaps.push([name, rows.flatMap((row, index) => (Object.hasOwn(row, name) ? [] : index))])

@@ -11,8 +11,17 @@ import {
   type Reference,
 } from '../runs/run-context.ts'
 import type { OperatorTask, RunHead, TaskItem } from '../runs/run.ts'
+import { withSkippedValues } from './skipped-values.ts'
 import { fillExact, isLateTemplate, type Placeholder, type Template } from './template.ts'
-import { applyGapRule, gapRuleOf, lateExact, metricsOf, valuesOf, type GapRule } from './values.ts'
+import {
+  applyGapRule,
+  gapRuleOf,
+  lateExact,
+  metricsOf,
+  valuesOf,
+  type GapRule,
+  type UpstreamSource,
+} from './values.ts'
 import { partOf, replaceParts, type Exact } from '../encoding/value-form.ts'
 
 type Head = Pick<RunHead, 'id' | 'context'>
@@ -24,9 +33,8 @@ interface RunSoFar {
 }
 
 /** What references are looked up in: a run, or the draft of one. */
-export interface ValueSource {
+export interface ValueSource extends UpstreamSource {
   readonly head: Head
-  task(ordinal: number): OperatorTask | undefined
 }
 
 /**
@@ -38,24 +46,22 @@ export function resolvedOperator(run: RunSoFar, ordinal: number): PlanOperator {
   const written = run.plan.operators[ordinal]
   if (written === undefined) throw new RangeError(`no operator ${ordinal} in the plan`)
   const operator = executedOperator(written)
-  const filled = withRunValues(operator, { head: run.head, task: (of) => run.tasks[of] })
+  const filled = withRunValues(operator, { head: run.head, plan: run.plan, task: (of) => run.tasks[of] })
   if (operator.condition === undefined) return filled
   const { value, form } = conditionParams(operator, operator.condition, run)
   return { ...filled, params: { ...filled.params, ...value }, ...(form && { form: { '.params': form } }) }
 }
 
 /** Fills in all references of the operator. Throws as `resolvedOperator` does. */
-export const withRunValues = (operator: PlanOperator, source: ValueSource): PlanOperator =>
-  operator.templates === undefined
-    ? operator
-    : withDatasetIds(
-        withTemplates(
-          operator,
-          operator.templates,
-          exactValuesIn(source, source.task(operator.ordinal)?.item, gapRuleOf(operator)),
-        ),
-        source.head.context?.dataset_ids,
-      )
+export function withRunValues(written: PlanOperator, source: ValueSource): PlanOperator {
+  if (written.templates === undefined) return written
+  const operator = withSkippedValues(written, source)
+  const valueOf = exactValuesIn(source, source.task(operator.ordinal)?.item, gapRuleOf(operator))
+  return withDatasetIds(
+    withTemplates(operator, operator.templates ?? [], valueOf),
+    source.head.context?.dataset_ids,
+  )
+}
 
 export const exactValuesIn =
   (source: ValueSource, item?: TaskItem, gaps?: GapRule) =>

@@ -2,6 +2,7 @@ import type { JsonValue } from '../encoding/json.ts'
 import { findVariableSecrets, rateSecret } from '../masking/index.ts'
 import type { Run } from '../runs/run.ts'
 import { exactValuesIn } from './resolved-operator.ts'
+import { withSkippedValues } from './skipped-values.ts'
 import { placeholdersIn, type Placeholder } from './template.ts'
 import { gapRuleOf } from './values.ts'
 
@@ -14,8 +15,9 @@ export function listSensitiveInputs({ head, plan, tasks }: Run, ordinal: number)
   if (operator?.sensitivity !== 'inputs' || operator.forEach !== undefined) return []
   const isPrivate = ({ from }: Placeholder): boolean => tasks[from ?? -1]?.sensitivity === 'all'
   const item = tasks[ordinal]?.item
-  const valueOf = exactValuesIn({ head, task: (of) => tasks[of] }, item, gapRuleOf(operator))
-  const found = placeholdersIn(operator)
+  const source = { head, plan, task: (of: number) => tasks[of] }
+  const valueOf = exactValuesIn(source, item, gapRuleOf(operator))
+  const found = placeholdersIn(withSkippedValues(operator, source))
     .filter(isPrivate)
     .flatMap((placeholder) => findInValue(placeholder.key ?? '', valueOf(placeholder).value))
   const list = plan.operators[item?.of ?? -1]?.forEach

@@ -1,13 +1,29 @@
 import { AppError } from '../errors/app-error.ts'
 import { isMapping, type JsonObject, type JsonValue } from '../encoding/json.ts'
-import type { PlanOperator } from '../plans/plan.ts'
+import type { DagPlan, PlanOperator } from '../plans/plan.ts'
 import { referenceName } from '../runs/run-context.ts'
 import type { OperatorTask, TaskItem, TaskResult } from '../runs/run.ts'
-import { placementFault, type Placeholder } from './template.ts'
+import { placeholdersOf, placementFault, type Placeholder } from './template.ts'
 import { exactItems, listForm, partOf, type Exact } from '../encoding/value-form.ts'
 
 /** The values of one operator, as JSON. They travel in its result message, which may have 256 KiB. */
 export const maxValuesBytes = 200_000
+
+/** The lists that a `for_each` repeats over have this much room of their own: 400 bytes for each of `maxItems`. */
+export const maxItemListsBytes = 8_000_000
+
+/** The names of the operator's values that are the whole list of a `for_each`. */
+export function findItemLists({ operators }: DagPlan, { ordinal, downstream }: PlanOperator): string[] {
+  // An operator with a condition may follow only its guard.
+  const readers = downstream.flatMap((next) =>
+    operators[next]?.condition ? operators[next].downstream : next,
+  )
+  const names = readers
+    .flatMap((reader) => operators[reader]?.forEach?.templates ?? [])
+    .flatMap((template) => (template.path.length === 1 ? placeholdersOf(template) : []))
+    .flatMap(({ from, key = '' }) => (from === ordinal ? key : []))
+  return [...new Set(names)]
+}
 
 /**
  * A returned value is kept whole up to this many characters of JSON, because it is held in memory while its run goes on
@@ -66,21 +82,32 @@ export function applyGapRule(found: Exact, task: OperatorTask, name: string, rul
   return { value: good.map((each) => each.value), form: listForm(good.map((each) => each.form)) }
 }
 
+export interface UpstreamSource {
+  readonly plan?: DagPlan
+  task(ordinal: number): OperatorTask | undefined
+}
+
+/** The kind of operator that the reference leads to, if it had nothing to do. Work that was left undone does not count. */
+export function findSkip({ from }: Placeholder, source: UpstreamSource): 'for_each' | 'branch' | null {
+  if (from === undefined) return null
+  const task = source.task(from)
+  if (task?.state !== 'skipped') return null
+  const { skippedBy, dryRun, reuse } = task.result ?? {}
+  if ((skippedBy ?? dryRun) !== undefined || reuse?.kind === 'left_out') return null
+  return source.plan?.operators[from]?.forEach === undefined ? 'branch' : 'for_each'
+}
+
 /** Looks up an item or a value from upstream. Throws TASK_INVALID_PARAMS if it is missing or unsafe in its place. */
 export function lateExact(
   placeholder: Placeholder,
-  source: { task(ordinal: number): OperatorTask | undefined },
+  source: UpstreamSource,
   item: TaskItem | undefined,
   gaps: GapRule = 'kept_unless_hidden',
 ): Exact {
   const found =
     placeholder.scope === 'item'
       ? itemValue(placeholder, item)
-      : upstreamValue(
-          placeholder,
-          source.task(placeholder.from ?? -1),
-          placeholder.place === 'sql_value' ? 'dropped' : gaps,
-        )
+      : upstreamValue(placeholder, source, placeholder.place === 'sql_value' ? 'dropped' : gaps)
   const fault = placementFault(placeholder, found.value)
   if (fault === null) return found
   throw unfit(placeholder, `${fault}; got ${showJson(found.value)}`)
@@ -96,11 +123,15 @@ function itemValue(placeholder: Placeholder, item: TaskItem | undefined): Exact 
   throw unfit(placeholder, `is missing in item ${item.index}, which is ${showJson(item.value)}`)
 }
 
-function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined, gaps: GapRule): Exact {
+function upstreamValue(placeholder: Placeholder, source: UpstreamSource, gaps: GapRule): Exact {
+  const [task, skip] = [source.task(placeholder.from ?? -1), findSkip(placeholder, source)]
+  if (skip === 'for_each') return { value: /^(failed_)?items$/.test(placeholder.key ?? '') ? 0 : [] }
+  const otherwise =
+    skip === null ? '' : ', or pass the value to a Python operator as an argument with a default'
   if (task?.result == null || (task.state !== 'succeeded' && task.result.hidesGaps !== true))
     throw unfit(
       placeholder,
-      `is missing, because that operator's state is ${task?.state ?? 'unknown'}; run this one only after it has succeeded`,
+      `is missing, because that operator's state is ${task?.state ?? 'unknown'}; run this one only after it has succeeded${otherwise}`,
     )
   const values = valuesOf(task.result)
   const value = ownValue({ value: values, form: task.result.values_form }, placeholder.key ?? '')
@@ -109,6 +140,11 @@ function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined,
     throw unfit(
       placeholder,
       `is missing, because the task returned more than ${grouped(maxReturnedCharacters)} characters of JSON, and such a result is not kept; return less, or a reference to the data`,
+    )
+  if (placeholder.key === 'table' && task.result.outputs['0']?.type === 'Table')
+    throw unfit(
+      placeholder,
+      'is a table; connect it to a values operator, and refer to the items of that one',
     )
   const names = Object.keys(values).slice(0, 20).join(', ')
   const hint = task.wait?.items === undefined ? '' : `, and keeps at most ${maxValuesBytes} bytes of lists`

@@ -24,6 +24,7 @@ const rootKeywords = new Map<string, Keyword>([
   ['description', ['a string', isText]],
   ['properties', ['a mapping', isMapping]],
   ['required', ['a list of names', (value) => listOrNull(value)?.every(isText) === true]],
+  ['x-reads-interval', ['true or false', (value) => typeof value === 'boolean']],
   ['additionalProperties', ['true or false', (value) => typeof value === 'boolean']],
 ])
 

@@ -57,6 +57,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'plain_braces',
   // See skip-warnings.test.ts and http-bodies.test.ts.
   'surprising_skip',
+  'shared_last_value',
   'unencoded_reference',
   // These need the server, and are tested in apps/scheduler/test/starts.
   'unknown_pool',

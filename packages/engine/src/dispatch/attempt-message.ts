@@ -4,6 +4,7 @@ import {
   AppError,
   attemptWork,
   connectionsOf,
+  findItemLists,
   listSensitiveInputs,
   maxMessageBytes,
   showBytes,
@@ -90,6 +91,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
   const key = { runId, operatorId: operator.id, attempt }
   const poll = state.wait?.polls === undefined ? '' : `.${state.wait.polls}`
   const viewPorts = deps.viewPorts?.(run, operator)
+  const itemLists = findItemLists(run.plan, operator)
   const paramsForm = partOf(operator.form, 'params')
   const stage = stageOf(run.plan, operator)
   const sensitiveInputs = listSensitiveInputs(run, ordinal)
@@ -112,6 +114,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
         cache: { dag: run.head.dagId, refresh: mustCompute(run, attempt) },
       }),
       ...(run.head.isDryRun && { isDryRun: true }),
+      ...(itemLists.length > 0 && { itemLists }),
       ...(viewPorts && { viewPorts }),
       ...(operator.resources &&
         (operator.executor === 'dc'

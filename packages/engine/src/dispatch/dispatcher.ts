@@ -13,6 +13,7 @@
  */
 import type { RunEffect } from '../batch/batch-draft.ts'
 import { ItemLists } from './item-lists.ts'
+import { LastValues } from './last-values.ts'
 import { Outbox } from './outbox.ts'
 import { Offers } from './placement/offers.ts'
 import { Placement } from './placement/placement.ts'
@@ -25,12 +26,14 @@ export class Dispatcher {
   readonly placement: Placement
   readonly outbox: Outbox
   readonly itemLists: ItemLists
+  readonly lastValues: LastValues
   readonly #deps: DispatchDeps
 
   constructor(deps: DispatchDeps) {
     const { clock, cache } = deps
     this.#deps = deps
     this.offers = new Offers(clock, deps.workerGroups)
+    this.lastValues = new LastValues(deps)
     // An attempt that a stage has kept goes on from there.
     this.itemLists = new ItemLists(deps, (listed) => this.#send(listed, []))
     this.pools = new Pools(deps, this.offers, (admitted) =>
@@ -58,7 +61,7 @@ export class Dispatcher {
         if (attempt !== null) ready.push(attempt)
       }
     }
-    this.#send(this.itemLists.prepare(ready), revoked, acknowledge)
+    this.#send(this.itemLists.prepare(this.lastValues.answer(ready)), revoked, acknowledge)
   }
 
   /** Whether the next owner of the run could dispatch this ready task without running it twice. */

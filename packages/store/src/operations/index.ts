@@ -107,6 +107,7 @@ export { planDeployment } from './models/plan-deployment.ts'
 export { retireRuns } from './retention/retire-runs.ts'
 export {
   findDeletedDueSpan,
+  findLastValue,
   listHeldVersions,
   listLatestDueRunIds,
   listOpenBackfillRuns,

@@ -1,4 +1,4 @@
-import type { DueSpan, HeldVersion } from '@celeriac/core'
+import type { DueSpan, HeldVersion, LastValue } from '@celeriac/core'
 import type { Operation, Statement } from '../database.ts'
 
 // Indexes: `runs_due` and `runs_list_by_dag`. The second part finds runs without a due time. It looks at a bounded
@@ -75,4 +75,23 @@ export const findDeletedDueSpan: Operation<'findDeletedDueSpan'> = async (databa
 
 export const listHeldVersions: Operation<'listHeldVersions'> = (database, runId) => {
   return database.call<HeldVersion>(heldVersions, [runId])
+}
+
+// Index: `last_values_newest`.
+const lastValue: Statement = {
+  name: 'find_last_value',
+  text: `
+    select json_build_object('runId', run_id, 'value', value, 'valuesForm', values_form, 'isSensitive', is_sensitive) as found
+    from last_values
+    where dag_id = (select dag_id from runs where id = $1) and operator_id = $3 and name = $4 and key = $5 and run_id <> $1
+      and due_at < (select coalesce(repeated_due_at(r, $2), 'infinity') from runs r where r.id = $1)
+    order by as_of desc, read_at desc limit 1`,
+}
+
+export const findLastValue: Operation<'findLastValue'> = async (
+  database,
+  { runId, attempt, operatorId, name, key },
+) => {
+  const [row] = await database.call<{ found: LastValue }>(lastValue, [runId, attempt, operatorId, name, key])
+  return row?.found ?? null
 }

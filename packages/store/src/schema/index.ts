@@ -6,6 +6,7 @@ export { dagVersions, dags, formerDagNames } from './dags.ts'
 export { datasetFiles, datasets, datasetsIdSequence, datasetWriters } from './datasets.ts'
 export { iris, irisDatasets } from './iris.ts'
 export { itemFailures } from './item-failures.ts'
+export { lastValues } from './last-values.ts'
 export { looseFiles } from './loose-files.ts'
 export {
   driftCounts,

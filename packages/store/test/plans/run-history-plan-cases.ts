@@ -57,6 +57,13 @@ export const runHistoryCases = (dagId: string, runId: string) => ({
       sorts: 'open runs of one DAG',
     },
   ],
+  findLastValue: [
+    {
+      what: 'of one DAG',
+      run: (store: Store) =>
+        store.findLastValue({ runId, attempt: 1, operatorId: 'fetch', name: 'cursor', key: '' }),
+    },
+  ],
   findDeletedDueSpan: [
     {
       what: 'of one DAG',

@@ -11,6 +11,7 @@ import { exerciseDatasets } from './datasets.ts'
 import { exerciseFencing } from './fencing.ts'
 import { exerciseHistory } from './history.ts'
 import { exerciseIris } from './iris.ts'
+import { exerciseLastValues } from './last-values.ts'
 import { exerciseLists } from './lists.ts'
 import { exerciseModelDeletion } from './model-deletion.ts'
 import { exerciseModelDrift } from './model-drift.ts'
@@ -76,6 +77,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
     describe('notifications', () => exerciseNotifications(use))
     describe('accounts', () => exerciseAccounts(use))
     describe('the iris table', () => exerciseIris(use))
+    describe('last values', () => exerciseLastValues(use))
     describe('constraints', () => exerciseConstraints(use))
 
     test('answers a ping', async () => {

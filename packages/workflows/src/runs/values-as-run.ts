@@ -6,6 +6,7 @@ import {
   placeholdersOf,
   valuesIn,
   withRunValues,
+  withSkippedValues,
   type OperatorTask,
   type PlanOperator,
   type RunRecord,
@@ -14,7 +15,8 @@ import {
 } from '@celeriac/core'
 
 /** Fills in the references that have a value. Texts with any other reference stay as written. */
-export function fillKnownValues(operator: PlanOperator, source: ValueSource): PlanOperator {
+export function fillKnownValues(written: PlanOperator, source: ValueSource): PlanOperator {
+  const operator = withSkippedValues(written, source)
   if (operator.templates === undefined) return operator
   const valueOf = valuesIn(source, source.task(operator.ordinal)?.item)
   const isKnown = (template: Template): boolean => {
@@ -41,6 +43,7 @@ export function resolveValues(
   const written = run.plan.operators[task.ordinal] ?? itemOperator(run.plan, task)
   const source: ValueSource = {
     head: run.head,
+    plan: run.plan,
     task(ordinal) {
       if (ordinal === task.ordinal) return task
       const upstream = run.tasks[ordinal]

@@ -1,4 +1,5 @@
 import {
+  isMapping,
   listCalledDags,
   placeholdersIn,
   runTimeTypes,
@@ -35,8 +36,11 @@ export function listTimesRead({ operators, parameters = [] }: DagPlan, given: Js
     ...(each.condition?.references ?? []),
   ])
   // A Python step gets the times from its context, and only its code tells whether it asks for them.
+  // The code of an `@operator` is in a bundle, so the SDK notes that in its schema.
   const hasPythonReader = operators.some(
-    ({ params: { code } }) => typeof code === 'string' && /\bctx\.interval\b/.test(code),
+    ({ params: { code, schema } }) =>
+      (typeof code === 'string' && /\bctx\.interval\b/.test(code)) ||
+      (isMapping(schema) && schema['x-reads-interval'] === true),
   )
   return [
     ...references.flatMap(({ scope, name }) => (scope === 'run' ? name.split('.', 1) : [])),

@@ -50,6 +50,7 @@ export const problemCodes = {
   ),
   unusable_notification: warning('A part of notify cannot be read, or names a target that does not exist.'),
   surprising_skip: warning('A setting can skip an operator that is probably meant to run.'),
+  shared_last_value: warning('The DAG has a `last_value`, and its runs may overlap.'),
   fixed_time_zone: warning('The time zone of the schedule, such as EST, has no daylight saving time.'),
   priority_too_late: warning(
     'The run has a priority, but no pool is defined and other operators are queued already.',

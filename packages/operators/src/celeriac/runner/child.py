@@ -16,7 +16,7 @@ from typing import Any
 from ..environments import close_remotes
 from ..errors import InvalidParams, describe
 from ..runtime import descendants, fork_state, limits, system, user_code
-from ..runtime.frames import Connection, FrameTooLong, ProtocolError, encode
+from ..runtime.frames import MAX_BYTES, MAX_RESULT_BYTES, Connection, FrameTooLong, ProtocolError, encode
 from ..runtime.heap import release_free_memory, share_one_heap
 from ..runtime.output import open_output, reset_warnings
 from ..runtime.supervision import SupervisedSignals
@@ -175,7 +175,8 @@ class Child:
         if sentinel:
             _end_of_output(delivery_id)
         try:
-            content = encode("result", delivery_id=delivery_id, **answer)
+            limit = MAX_RESULT_BYTES if sentinel and "values" in (answer.get("result") or ()) else MAX_BYTES
+            content = encode("result", limit, delivery_id=delivery_id, **answer)
         except ValueError as problem:
             error = describe(InvalidParams(f"the answer cannot be sent: {problem}"))
             if isinstance(problem, FrameTooLong) and not sentinel:

@@ -10,6 +10,8 @@ from typing import Any
 
 VERSION = 1
 MAX_BYTES = 1 << 20
+# The values of a task may hold the lists of a for_each.
+MAX_RESULT_BYTES = 16 << 20
 _LENGTH = struct.Struct(">I")
 
 
@@ -21,12 +23,12 @@ class ProtocolError(Exception):
     """The other side sent something that is no frame of this version."""
 
 
-def encode(kind: str, **fields: Any) -> bytes:
-    """A frame. Raises FrameTooLong when it would exceed 1 MiB; ValueError for numbers that JSON does not have."""
+def encode(kind: str, limit: int = MAX_BYTES, **fields: Any) -> bytes:
+    """A frame. Raises FrameTooLong when it would exceed `limit`; ValueError for numbers that JSON does not have."""
     frame = {"v": VERSION, "type": kind, **fields}
     body = json.dumps(frame, ensure_ascii=False, separators=(",", ":"), allow_nan=False).encode("utf-8", "replace")
-    if len(body) > MAX_BYTES:
-        raise FrameTooLong(f"a {kind} frame of {len(body)} bytes exceeds {MAX_BYTES}")
+    if len(body) > limit:
+        raise FrameTooLong(f"a {kind} frame of {len(body)} bytes exceeds {limit}")
     return _LENGTH.pack(len(body)) + body
 
 
