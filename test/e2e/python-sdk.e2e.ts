@@ -38,7 +38,7 @@ test('the code of the guide works as written', async () => {
   const code = [...page.matchAll(/^```python\n([^]*?)^```$/gm)].map(([, block]) => block).join('\n')
   const { stdout, stderr } = await runPython(await writeScript('guide.py', code))
   expect(stdout).toMatch(
-    /^0\.9\d+\n\d+\n\{'depths': \[2, 3\]\} 2\nbroken Traceback[^]*guide\.py", line \d+, in broken/,
+    /^0\.9\d+\n\d+\n\{'result': \[2, 3\]\} 2\nbroken Traceback[^]*guide\.py", line \d+, in broken/,
   )
   expect(stderr).toContain('diagnosis succeeded')
   expect(stderr).not.toMatch(/celeriac: ok|could not be checked/)

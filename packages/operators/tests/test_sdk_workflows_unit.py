@@ -162,7 +162,7 @@ def test_a_plain_dag_still_declares_no_parameters():
     ("function", "message"),
     [
         (lambda: ops.sample(DATA).for_each("ab"), "for_each takes a list, a parameter or a value of a step, not a str"),
-        (lambda: ops.sample(DATA).for_each(ops.describe(DATA)), "for a table write ops.values(table"),
+        (lambda: ops.sample(DATA).for_each(ops.describe(DATA)), "describe has no table"),
         (lambda: ops.sample(DATA).for_each([1]).for_each([2]), "has a for_each already"),
         (lambda: [wait.file(each) for each in ops.values(DATA).items], "step.for_each(…)"),
         (lambda: ops.sample(DATA, when=item == 1), "item is known only when the DAG runs"),
@@ -173,7 +173,7 @@ def test_a_plain_dag_still_declares_no_parameters():
         (lambda: wait.approval(f"{ops.describe(DATA)} rows"), "a text holds the whole step describe"),
         (lambda: send_task("tell", [ops.describe(DATA)]), "pick one of its values"),
         (lambda: wait.duration("1s", timeot="1h"), "there is no setting timeot"),
-        (lambda: run_dag(dag(lambda: None)), "register it with client.register"),
+        (lambda: run_dag(count), "run_dag takes a @dag function"),
         (lambda: operator(lambda ctx: None)(), "write ctx: StepContext"),
     ],
 )

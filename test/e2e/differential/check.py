@@ -11,9 +11,18 @@ import tempfile
 from pathlib import Path
 
 import draws
+import idioms
 import ports
 import walks
-from ways import IS_FULL, call, client, compare, compare_every_way, differences, run_every_way
+from ways import (
+    IS_FULL,
+    call,
+    client,
+    compare,
+    compare_every_way,
+    differences,
+    run_every_way,
+)
 from witnesses import (
     begin,
     change,
@@ -381,6 +390,8 @@ def module_changes(r):
 
 seed, _size, *names = sys.argv[1:]
 for name in names:
-    (vars(walks) | vars(ports) | globals())[name](random.Random(f"{seed} {name}"))
+    (vars(idioms) | vars(walks) | vars(ports) | globals())[name](
+        random.Random(f"{seed} {name}")
+    )
 if differences:
     sys.exit("\n".join([f"With TEST_SEED={seed} (- expected, + found):", *differences]))

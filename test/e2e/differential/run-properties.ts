@@ -18,7 +18,14 @@ export const comparisons = [
 ] as const
 
 /** The properties that compare `Dag.test` with the scheduler. */
-export const schedulerRules = ['trigger_rules', 'references', 'built_ins']
+export const schedulerRules = [
+  'trigger_rules',
+  'references',
+  'built_ins',
+  'joins',
+  'table_items',
+  'last_values',
+]
 
 /** The short form has every kind of value, frame and rule, but fewer operators. */
 export function runProperties(platform: Platform, size: 'short' | 'full', names: readonly string[]) {

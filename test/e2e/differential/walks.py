@@ -50,6 +50,7 @@ def compare_with_run(pipeline, parameters=None, inputs=None, check=True):
         describe_run(run.wait(progress=False, check=check)),
         describe_run(tested),
     )
+    return run
 
 
 def trigger_rules(r):

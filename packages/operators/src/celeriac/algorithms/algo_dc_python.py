@@ -56,12 +56,14 @@ def run(ctx: Context) -> None:
             module = code.load()
             if not callable(getattr(module, "run", None)):
                 raise ctx.invalid(code.param, "must define run(spark, inputs, params)")
-            step = StepContext(is_dry_run=ctx.is_dry_run, channel=ctx.hold(track).channel)
+            step = StepContext(is_dry_run=ctx.is_dry_run, channel=ctx.hold(track).channel, **ctx.step_facts)
             step.recorder.name_file = code.name_file
             offered = {PARAMETER: step} if takes_context(module.run, skipped=3) else {}
             returned = module.run(
                 spark, inputs, decode(ctx.params["params"], ctx.params.get("python_types")), **offered
             )
+        if step.has_read_times:
+            ctx.depend_on_times()
         for value_name, value in step.values.items():
             ctx.value(value_name, value)
         write_outputs(ctx, code.param, returned)

@@ -77,7 +77,7 @@ def read_source(ctx: Context) -> Source:
     files = {} if bundle is None else read_bundle(ctx.artifact_root, bundle)
     if file is not None and file not in files:
         raise ctx.invalid("file", f'the bundle has no file "{file}"{did_you_mean(file, files)}')
-    return Source(
+    source = Source(
         code=ctx.params["code"],
         file=file,
         function=ctx.params["function"],
@@ -86,6 +86,9 @@ def read_source(ctx: Context) -> Source:
         python_types=ctx.params.get("python_types"),
         frames={"is_pandas": ctx.params["frames"] == "pandas"},
     )
+    if ctx.params.get("returns"):
+        source["returns"] = ctx.params["returns"]
+    return source
 
 
 def check_values(ctx: Context) -> dict[str, Any]:
@@ -116,7 +119,11 @@ def run_once(
     values = {port["name"]: read_input(ctx, port, source) for port in inputs}
     ctx.progress(1, 3, "running", at_once=True)
     wanted = [(port["name"], port["type"]) for port in outputs]
-    results, passed = program.call("run", values, wanted, ctx.is_dry_run, connections, ctx.hold(track).channel)
+    results, passed = program.call(
+        "run", values, wanted, ctx.is_dry_run, connections, ctx.hold(track).channel, ctx.step_facts
+    )
+    if (ctx.params["schema"] or {}).get("x-reads-interval") or program.call("has_read_times"):
+        ctx.depend_on_times()
     del values
     made = [result for port, result in zip(outputs, results, strict=True) if port["type"] == "Table"]
     if len(made) == 1 and [port["type"] for port in inputs] == ["Table"] and ctx.has_input(0):
@@ -131,7 +138,7 @@ def run_once(
         except Unstorable as problem:
             program.call("refuse_output", port["name"], problem.message)
     returned = [result for result in results if isinstance(result, Report)]
-    for name, value in choose_values(returned, passed, ctx.result()["metrics"]).items():
+    for name, value in choose_values(returned, passed, ctx.result()["metrics"], ctx.item_lists).items():
         ctx.value(name, value)
     if not outputs:
         # Only an attempt that wrote something is committed, and without a commit a redelivery would run it again.

@@ -20,7 +20,7 @@ def run(ctx: Context) -> None:
         table = table.take(find_first_rows(table))
     if table.num_rows > MOST_BYTES // len("0,"):
         raise InvalidInput(
-            f"{table.num_rows:,} items do not fit into the {MOST_BYTES:,} bytes of an operator's values; "
+            f"{table.num_rows:,} items are too many for a value or a for_each; "
             "filter or group the table first, or set distinct"
         )
     ctx.value("count", table.num_rows)

@@ -15,13 +15,17 @@ from ..steps.polling import Duration, create_not_yet
 from ..steps.step_context import SKIP_REASON_LIMIT
 from ..storage.commit import Outputs
 from ..transforms import Transform
-from ..values import Values
+from ..values import Values, describe_lost_digits
 
 PROGRESS_INTERVAL_S = 0.1
 WARNING_LIMIT = 1_000
 MOST_WARNINGS = 10
 
 Reporter = Callable[[float, float, str], None]
+
+
+def _read_interval(times: dict[str, Any]) -> tuple[datetime, datetime] | None:
+    return (parse_datetime(times["interval_start"]), parse_datetime(times["interval_end"])) if times else None
 
 
 class AttemptContext:
@@ -75,7 +79,9 @@ class AttemptContext:
         self._left_out: set[int] = set()
         self._fitted: list[lineage.Step] = []
         self._transforms: list[Transform] = []
-        self._values = Values()
+        # The names of the values that a for_each repeats over.
+        self.item_lists: list[str] = task.get("item_lists") or []
+        self._values = Values(self.item_lists)
         self._result: dict[str, Any] = {"outputs": {}, "metrics": {}, "compat": []}
 
     @property
@@ -96,9 +102,17 @@ class AttemptContext:
     @property
     def interval(self) -> tuple[datetime, datetime] | None:
         """The time that the run stands for: from the due time before its own, up to and without its own."""
-        if not (times := self.run_context):
-            return None
-        return parse_datetime(times["interval_start"]), parse_datetime(times["interval_end"])
+        return _read_interval(self.run_context)
+
+    @property
+    def step_facts(self) -> dict[str, Any]:
+        """Arguments for the `ctx` of a user's function. The cache ignores its interval until `depend_on_times`."""
+        interval = _read_interval(vars(self)["run_context"])
+        return {"interval": interval, "attempt": self.attempt, "item_lists": self.item_lists}
+
+    def depend_on_times(self) -> None:
+        """Makes the times of the run part of the cache key, which holds every attribute of the run that was read."""
+        _ = self.run_context
 
     def skip(self, reason: str = "") -> NoReturn:
         """Ends the operator as `skipped`. What it has written so far is discarded."""
@@ -120,6 +134,8 @@ class AttemptContext:
     def value(self, name: str, value: object) -> None:
         """Passes a small JSON value to other operators, which read it as `${{ operators.ID.NAME }}`."""
         self._values.set(name, value)
+        if loss := describe_lost_digits(value):
+            self.warn("value_rounded", f'the value "{name}" {loss}')
         self._result["values"] = self._values.by_name
 
     def warn(self, code: str, message: str, *, columns: Sequence[str] = ()) -> None:

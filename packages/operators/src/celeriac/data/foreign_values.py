@@ -59,8 +59,14 @@ def _read_integer(digits: str) -> int | str:
     return int(digits) if len(digits) < 20 and abs(int(digits)) <= LARGEST_INTEGER else digits
 
 
-def _read_float(digits: str) -> float | str:
-    return float(digits) if math.isfinite(float(digits)) else digits
+def _read_float(digits: str) -> float | decimal.Decimal | str:
+    """A number with more digits than any printed float stays a decimal, so that `ctx.value` warns as it rounds it."""
+    if not math.isfinite(number := float(digits)):
+        return digits
+    is_long = len(digits) > 16 and 0 < abs(number) < LARGEST_INTEGER
+    if is_long and (exact := decimal.Decimal(digits)) not in map(decimal.Decimal, (repr(number), f"{number:.17g}")):
+        return exact
+    return number
 
 
 def _hide(value: Any, connection: Connection, level: int = 0) -> Any:

@@ -146,8 +146,8 @@ class Tracker:
         # An input's URI has the attempt that made it. Workers may mount the store at different paths.
         root = ctx.artifact_root or ""
         inputs = {port: [references.make_relative(uri, root) for uri in each] for port, each in ctx.input_uris.items()}
-        # Release 0.4.0 lacks this parameter, and its checkpoints must still be found.
-        params = {name: value for name, value in ctx.params.items() if name != "list_answers"}
+        # Release 0.4.0 lacks these parameters, and its checkpoints must still be found.
+        params = {name: value for name, value in ctx.params.items() if name not in ("list_answers", "returns")}
         work = json.dumps([ctx.operator_id, params, self.outside_code, inputs], sort_keys=True, default=str)
         fingerprint = hashlib.sha256(work.encode()).hexdigest()
         return CheckpointStore(uris.parent(ctx.outputs.prefix), self._execution, fingerprint, ctx.warn)

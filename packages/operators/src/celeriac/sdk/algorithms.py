@@ -20,6 +20,7 @@ class Algorithm:
     def __init__(self, name: str, manifest: Json | None) -> None:
         self.__name__ = name
         self._inputs = self._outputs = None
+        self._returns = ["result"] if manifest and manifest["algo_name"] == "algo_local_last_value" else []
         # The parameter that gets the text of `file`.
         self._file_of = manifest and manifest["params"]["properties"].get("file", {}).get("x-file-of")
         if manifest is not None:
@@ -39,7 +40,7 @@ class Algorithm:
         inputs, params = dict(enumerate(steps)), {}
         for key, value in keywords.items():
             # A parameter can have the name of a port, as `table` of write_sql does.
-            is_input = isinstance(value, Step) or is_dataset(value) or value is None
+            is_input = type(value) is Step or is_dataset(value) or value is None
             if key in ports and is_input and ports.index(key) not in inputs:
                 inputs[ports.index(key)] = value
             else:
@@ -48,7 +49,8 @@ class Algorithm:
         if self._file_of and params.get("file") is not None and params.get(self._file_of) is None:
             params[self._file_of] = _read_beside(traceback.extract_stack(limit=2)[0].filename, str(params["file"]))
         details = {"algo_name": name, **({"params": params} if params else {})}
-        return graph.add(name.removeprefix("algo_"), Node(details, self._inputs, self._outputs), inputs, id, when)
+        node = Node(details, self._inputs, self._outputs, returns=self._returns)
+        return graph.add(name.removeprefix("algo_"), node, inputs, id, when)
 
     def __repr__(self) -> str:
         return f"<algorithm {self.__name__}>"

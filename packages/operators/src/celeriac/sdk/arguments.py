@@ -8,13 +8,16 @@ import json
 import numbers
 from collections.abc import Mapping
 from pathlib import PurePath
+from types import GenericAlias
 from typing import Any, get_args, get_origin
 
 from ..values import MOST_LEVELS
 from ..values.forms import LARGEST_INTEGER, Form, encode, find_zone_name, restore_json, select_python_types
+from ..values.records import holds_class, is_enum, is_record, read_field_hints, unpack_record
 from .display import notify
 from .errors import DagError, Json
 from .expressions import Expression, Item, to_json
+from .frames import Dataset
 from .hints import list_choices
 
 
@@ -30,8 +33,11 @@ class ArgumentWriter:
             {key: self._convert(each, hints[key], f"the parameter {key} of {name}") for key, each in values.items()}
         )
 
-    def write_items(self, items: object) -> tuple[Any, Form]:
-        return _split(self._convert(items, list, "for_each"))
+    def write_items(self, items: object, hint: object = None) -> tuple[Any, Form]:
+        """`hint` is that of the argument that gets the whole item. Without one, only the fields of an item are read."""
+        if hint is None and isinstance(items, list | tuple) and items and is_record(type(items[0])):
+            hint = type(items[0])
+        return _split(self._convert(items, GenericAlias(list, hint) if holds_class(hint) else list, "for_each"))
 
     def _convert(self, value: Any, hint: object, what: str, level: int = 0) -> Any:
         """A hint takes precedence: a date for a `str` is text, and a tuple for a `list` a list."""
@@ -39,6 +45,10 @@ class ArgumentWriter:
             raise DagError(f"{what} is nested too deeply, or contains itself")
         choices = [each for each in list_choices(hint) if each is not type(None)]
         wanted, inner = (get_origin(choices[0]) or choices[0], get_args(choices[0])) if len(choices) == 1 else (Any, ())
+        if isinstance(value, enum.Enum) and is_enum(wanted):
+            return to_json(value, what)
+        if is_record(type(value)) and not isinstance(value, Dataset):
+            return self._convert_record(value, wanted, what, level + 1)
         converted: Any
         if isinstance(value, Mapping):
             converted = self._convert_mapping(value, inner if len(inner) == 2 else (Any, Any), what, level + 1)
@@ -46,7 +56,7 @@ class ArgumentWriter:
             hasattr(type(value), "tolist") and getattr(value, "ndim", 1) > 0
         ):
             listed = value if isinstance(value, list | tuple | range) else value.tolist()
-            items = [self._convert(each, inner[0] if len(inner) == 1 else Any, what, level + 1) for each in listed]
+            items = [self._convert(each, _pick_member(inner, at), what, level + 1) for at, each in enumerate(listed)]
             if wanted is list:
                 return items
             converted = tuple(items) if isinstance(value, tuple) else items
@@ -56,10 +66,23 @@ class ArgumentWriter:
             self._note_change(what, value, type(converted))
         return converted
 
+    def _convert_record(self, value: Any, wanted: object, what: str, level: int) -> Json:
+        """Classes are compared by name, because running a notebook's cell again defines a new one."""
+        if (name := type(value).__name__) != getattr(wanted, "__name__", None):
+            raise DagError(f"{what} has a {name} in it, which only a type hint can rebuild; hint it as {name}")
+        try:
+            fields, hints = unpack_record(value), read_field_hints(type(value))
+        except ValueError as problem:
+            raise DagError(f"in {what}, {problem}") from None
+        return {key: self._convert(each, hints[key], what, level) for key, each in fields.items()}
+
     def _convert_mapping(self, value: Mapping[Any, Any], hints: tuple[Any, ...], what: str, level: int) -> object:
         if any(isinstance(key, Expression | Item) for key in value):
             raise DagError(f"a key of {what} is known only when the DAG runs; pass it as a value")
-        keys = [str(key) if hints[0] is str else self._convert(key, Any, f"a key of {what}", level) for key in value]
+        of_keys = hints[0] if is_enum(hints[0]) else Any
+        keys = [
+            str(key) if hints[0] is str else self._convert(key, of_keys, f"a key of {what}", level) for key in value
+        ]
         if "<<" in keys:
             raise DagError(f"{what} has the key <<, which merges mappings in a document; rename it")
         try:
@@ -104,6 +127,14 @@ class ArgumentWriter:
             f"{what} has the type {given} in it, which arrives as {arriving.__name__}; "
             f"pass that, and build the {given} inside the operator"
         )
+
+
+def _pick_member(hints: tuple[Any, ...], index: int) -> object:
+    """The hint of an item. In a tuple, only a hint that rebuilds a class takes precedence over the item's type."""
+    if len(hints) == 1:
+        return hints[0]
+    member = hints[0] if ... in hints else hints[index] if index < len(hints) else Any
+    return member if holds_class(member) else Any
 
 
 def write_parameters(parameters: Mapping[str, Any]) -> Json:

@@ -22,6 +22,7 @@ from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
 from .frames import Dataset
 from .graph import Duration, Graph, Node, building
+from .keywords import refuse_unknown
 from .projects import PROJECT_FILE, Project, find_project
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ if TYPE_CHECKING:
     from .runs import Run
 
 _WORKFLOW_KEYS = {"wait", "run", "for_each", "allow_failure", "on_timeout"}
-_WORKFLOW_ALGORITHMS = {"command", "http", "values", "wait_file", "wait_sql", "wait_http"}
+_WORKFLOW_ALGORITHMS = {"command", "http", "values", "last_value", "wait_file", "wait_sql", "wait_http"}
 
 
 @dataclass(frozen=True)
@@ -109,13 +110,13 @@ class Dag(Displayed, Testable):
     def __init__(self, function: Callable[..., Any], settings: DagSettings) -> None:
         if not inspect.isfunction(function):
             raise DagError('@dag takes a function; pass its options by name, as in @dag(name="churn")')
-        for key in settings.keys() - DagSettings.__annotations__.keys():
-            raise DagError(f"@dag has no option {key}; it has {', '.join(DagSettings.__annotations__)}")
+        refuse_unknown(settings, DagSettings, "@dag has no option {}; it has {}")
         check_edition(settings.get("edition"))
         if settings.get("frames") not in (None, "pandas", "plain"):
             raise DagError(f'frames must be "pandas" or "plain", got {settings["frames"]!r}')
-        for key in settings.get("operator_defaults", {}).keys() - OperatorDefaults.__annotations__.keys():
-            raise DagError(f"operator_defaults has no {key}; it has {', '.join(OperatorDefaults.__annotations__)}")
+        refuse_unknown(
+            settings.get("operator_defaults", {}), OperatorDefaults, "operator_defaults has no {}; it has {}"
+        )
         functools.update_wrapper(self, function)
         self.name = settings.get("name", function.__name__)
         self.function = function
@@ -299,7 +300,7 @@ def _needs_parameters_key(settings: Json, details: dict[str, Json]) -> bool:
     """Without the key, references to the run's times stay text, and release 0.2 takes any other for text too."""
     schedule = settings.get("schedule")
     return (
-        re.search(r"run\.|\$\{\{ (operators\.|item\b)", str(details)) is not None
+        re.search(r"run\.|x-reads-interval|\$\{\{ (operators\.|item\b)", str(details)) is not None
         or "timeout" in settings
         or (isinstance(schedule, dict) and "after" in schedule)
         or any(_WORKFLOW_KEYS & each.keys() or each.get("trigger_rule") == "finally" for each in details.values())

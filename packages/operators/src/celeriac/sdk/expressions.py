@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import enum
 import math
 import numbers
 import os
@@ -84,6 +85,14 @@ class Expression:
         )
 
     __index__ = __float__ = __iter__
+
+    def __len__(self) -> NoReturn:
+        raise DagError(f"{self.sql} is known only when the DAG runs; call len() inside an @operator")
+
+    def __rshift__(self, _other: Any) -> Any:
+        raise DagError(f">> and << order steps, but {self.sql} is a value; use the step that it comes from")
+
+    __lshift__ = __rrshift__ = __rlshift__ = __rshift__
 
     def __getitem__(self, _key: object) -> NoReturn:
         raise DagError(f"{self.sql} is known only when the DAG runs; pass it whole to an @operator, and select there")
@@ -184,7 +193,7 @@ class Item:
             "and filter the list or compute with it in an @operator"
         )
 
-    __bool__ = __iter__ = __call__ = __eq__ = __ne__ = __lt__ = __le__ = __gt__ = __ge__ = _refuse
+    __bool__ = __len__ = __iter__ = __call__ = __eq__ = __ne__ = __lt__ = __le__ = __gt__ = __ge__ = _refuse
     __add__ = __radd__ = __sub__ = __rsub__ = __mul__ = __rmul__ = __truediv__ = __rtruediv__ = _refuse
 
     def __format__(self, spec: str) -> str:
@@ -240,6 +249,8 @@ def to_json(value: object, what: str) -> Any:
     if isinstance(value, str):
         # A subclass, such as a member of an enum, may print as something else.
         return str.__str__(value)
+    if isinstance(value, enum.Enum):
+        return to_json(value.value, what)
     if isinstance(value, numbers.Integral):
         return int(value)
     if isinstance(value, numbers.Real):

@@ -7,6 +7,7 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal, Unpack
 
+from .dags import Dag
 from .errors import DagError, Json
 from .expressions import Expression, omit_none, to_json
 from .graph import Condition, Duration, Node, Port, Settings, Step, building, check_settings
@@ -102,18 +103,16 @@ wait = Waits()
 
 
 def run_dag(
-    name: str,
+    name: str | Dag,
     parameters: Mapping[str, Any] | None = None,
     *,
     output: str | None = None,
     **options: Unpack[StepOptions],
 ) -> Step:
     """Adds a step that runs a registered DAG. It has the values and the first table of that DAG's operator `output`."""
+    name = name.name if isinstance(name, Dag) else name
     if not isinstance(name, str):
-        raise DagError(
-            "run_dag takes the name of a registered DAG; register it with client.register(…) and pass its name, "
-            "or call the @dag function to add its operators to this DAG"
-        )
+        raise DagError("run_dag takes a @dag function, without calling it, or the name of a published DAG")
     spec = omit_none({"dag": name, "parameters": parameters, "output": output})
     return _add_step(_derive_id(name), {"run": spec}, options, [Port("table", ("Table",))])
 

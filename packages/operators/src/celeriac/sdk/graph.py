@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 import inspect
 import itertools
 import re
@@ -9,12 +10,13 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Literal, NoReturn, Self, TypedDict, Unpack
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, Self, TypedDict, TypeVar, Unpack
 
 from .arguments import ArgumentWriter
 from .errors import DagError, Json
 from .expressions import Expression, omit_none, to_json
 from .frames import Dataset
+from .keywords import refuse_unknown
 
 if TYPE_CHECKING:
     from .capture.bundle import Bundle
@@ -22,6 +24,7 @@ if TYPE_CHECKING:
 Condition = Expression | str | bool
 # A number is in seconds.
 Duration = str | float | timedelta
+_Steps = TypeVar("_Steps", bound="Step | Sequence[Step]")
 
 
 class Settings(TypedDict, total=False):
@@ -78,6 +81,10 @@ class Node:
     sources: dict[int, tuple[Node, int]] = field(default_factory=dict)
     # A sentence for each argument or item that arrives as another type.
     changes: list[str] = field(default_factory=list)
+    # If it returns any value: the names of its outputs and values, in the order in which they are unpacked.
+    returns: Sequence[str] = ()
+    # The type hint of the argument that gets a whole item.
+    item_hint: object = None
 
 
 class Step:
@@ -96,28 +103,41 @@ class Step:
         self._node.details |= check_settings(settings)
         return self
 
-    def after(self, *steps: Step) -> Self:
-        """Makes the operator wait for steps that pass it no data."""
-        if not all(isinstance(step, Step) for step in steps):
-            raise DagError("after() takes what other operators returned")
-        self._node.details.setdefault("depends_on", []).extend(step._node.id for step in steps)
+    def after(self, *steps: Step | Iterable[Step]) -> Self:
+        """Makes the operator wait for steps, or lists of steps, that pass it no data. `a >> b` is `b.after(a)`."""
+        known = self._node.details.setdefault("depends_on", [])
+        known[:] = dict.fromkeys([*known, *(step._node.id for step in _list_steps(steps))])
         return self
 
-    def for_each(self, items: Iterable[object] | Expression, *, max_active: int | None = None) -> Self:
-        """Repeats the operator for each `item` of a list. Its tables are appended, and its values become lists.
+    def __rshift__(self, later: _Steps) -> _Steps:
+        for step in _list_steps(later):
+            step.after(self)
+        return later
 
+    def __lshift__(self, earlier: _Steps) -> _Steps:
+        self.after(earlier)
+        return earlier
+
+    def __rrshift__(self, earlier: Sequence[Step]) -> Self:
+        return self.after(earlier)
+
+    def __rlshift__(self, later: Sequence[Step]) -> Self:
+        self.__rshift__(later)
+        return self
+
+    def for_each(self, items: Iterable[object] | Expression | Dataset, *, max_active: int | None = None) -> Self:
+        """Repeats the operator for each `item` of a list, or each row of a table.
+
+        Its tables are appended, and its values become lists.
         A task, wait, command or HTTP call gets the output `table`, with a row of values for each item.
         """
         if "for_each" in self._node.details:
             raise DagError(f"{self._node.id} has a for_each already; to nest lists, repeat a run_dag(…)")
-        if isinstance(items, Step):
-            raise DagError(
-                f"for_each takes a list, not the step {items._node.id}; pick one of its values, "
-                'or for a table write ops.values(table, column="…").items'
-            )
-        given = list(items) if isinstance(items, Iterator) else items
+        if is_dataset(items) or (isinstance(items, Step) and not isinstance(items, ValueStep)):
+            items = _list_rows(items)
+        given = list(items) if isinstance(items, Iterator | enum.EnumMeta) else items
         if self._node.details.get("algo_name") == "python" and not self._node.details.get("params", {}).get("script"):
-            listed, types = ArgumentWriter(self._node.changes).write_items(given)
+            listed, types = ArgumentWriter(self._node.changes).write_items(given, self._node.item_hint)
             if types:
                 self._node.details.setdefault("python_types", {})["for_each"] = types
         else:
@@ -139,15 +159,15 @@ class Step:
         names = [port.name for port in node.outputs or ()]
         if not isinstance(key, int | str):
             raise DagError(f"{node.id} holds no data yet, so nothing can be selected; move this code into an @operator")
+        if isinstance(key, int) and 0 <= key < len(node.returns):
+            key = node.returns[key]
         if isinstance(key, int):
             if key < 0 or (node.outputs is not None and key >= len(names)):
                 raise DagError(f"{node.id} has no output {key}; it has {', '.join(names) or 'none'}")
             return Step(node, key)
         if key in names:
             return Step(node, names.index(key))
-        name = f"{node.id}.{key}"
-        sql = name if re.fullmatch(r"[A-Za-z_]\w*\.[A-Za-z_]\w*", name) else f'"{name}"'
-        return Expression(sql, is_name=True, reference=f"operators.{name}")
+        return ValueStep(node, key) if key in node.returns else _refer_to(node, key)
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
@@ -160,10 +180,68 @@ class Step:
     def __iter__(self) -> Iterator[Step]:
         if self._node.outputs is None:
             raise DagError(f"the outputs of {self._node.id} are not known here; pick them as step[0] and step[1]")
-        return (Step(self._node, index) for index in range(len(self._node.outputs)))
+        return (self[index] for index in range(len(self._node.returns or self._node.outputs)))
+
+    def __len__(self) -> NoReturn:
+        raise _NoLength(f"{self._node.id} holds no data yet; for the rows of its table, write .rows")
+
+    def __bool__(self) -> bool:
+        return True
 
     def __repr__(self) -> str:
         return f"<step {self._node.id}>"
+
+
+class _NoLength(DagError, TypeError):
+    """Also a TypeError, because `list(step)` asks for the length first and expects that error."""
+
+
+class ValueStep(Step, Expression):
+    """A step that returns a value. It stands for that value as an argument, in `when` and in an f-string."""
+
+    def __init__(self, node: Node, name: str) -> None:
+        Step.__init__(self, node)
+        vars(self).update(vars(_refer_to(node, name)))
+
+    def __getitem__(self, key: object) -> Any:
+        return Step.__getitem__(self, key) if isinstance(key, str) else Expression.__getitem__(self, key)
+
+    __hash__ = object.__hash__
+    __bool__, __iter__, __len__ = Expression.__bool__, Expression.__iter__, Expression.__len__
+    __repr__ = Expression.__repr__
+
+
+def _refer_to(node: Node, key: str) -> Expression:
+    name = f"{node.id}.{key}"
+    sql = name if re.fullmatch(r"[A-Za-z_]\w*\.[A-Za-z_]\w*", name) else f'"{name}"'
+    return Expression(sql, is_name=True, reference=f"operators.{name}")
+
+
+def _list_steps(given: object) -> list[Step]:
+    if isinstance(given, Step):
+        return [given]
+    if not isinstance(given, Iterable) or isinstance(given, str | Expression):
+        refuse_order(given)
+    return [step for each in given for step in _list_steps(each)]
+
+
+def refuse_order(given: object, _other: object = None) -> NoReturn:
+    name = getattr(given, "__name__", None)
+    advice = f"; call it first, as in {name}()" if name else ""
+    raise DagError(f"after(), >> and << take what other operators returned, not {given!r:.80}{advice}")
+
+
+def _list_rows(table: object) -> Expression:
+    """Adds the `values` operator that turns a table into a list."""
+    if (graph := building.get()) is None:
+        raise DagError("for_each adds to a DAG; call it inside a @dag function")
+    source = table._node if isinstance(table, Step) else None
+    if source and source.outputs is not None and not any("Table" in port.types for port in source.outputs):
+        raise DagError(f"for_each takes a list or one table, and {source.id} has no table; pick one of its values")
+    name = f"{source.id}_rows" if source else "rows"
+    node = Node({"algo_name": "values"}, [Port("table", ("Table",))], [])
+    graph.add(name, node, {0: table}, None, None)
+    return _refer_to(node, "items")
 
 
 class Graph:
@@ -196,7 +274,7 @@ class Graph:
             frame = frame.f_back
         node.line = frame and frame.f_lineno
         self.nodes[node.id] = node
-        return Step(node)
+        return ValueStep(node, node.returns[0]) if len(node.returns) == 1 else Step(node)
 
     def _find_source(self, value: object, name: str, port: Port | None) -> tuple[Node, int]:
         if is_dataset(value):
@@ -212,6 +290,10 @@ class Graph:
             if port is not None and port.types == ("Files",):
                 advice = "hint a path on the worker as str, or send the file along with @operator(files=[…])"
             raise DagError(f"{what} takes a step or a data set, not a {type(value).__name__}; {advice}")
+        if isinstance(value, ValueStep):
+            raise DagError(
+                f"{what} takes an output, but {value.sql} is a value; pass it to a parameter with a type hint"
+            )
         source = value._node
         if self.nodes.get(source.id) is not source:
             raise DagError(f"{what} got {source.id}, which belongs to another DAG")
@@ -234,6 +316,5 @@ def is_dataset(value: object) -> bool:
 
 def check_settings(settings: Mapping[str, object]) -> Json:
     """The server only warns of an unknown key, but in Python that is a mistake."""
-    for name in settings.keys() - Settings.__annotations__.keys():
-        raise DagError(f"there is no setting {name}; there are {', '.join(Settings.__annotations__)}")
+    refuse_unknown(settings, Settings, "there is no setting {}; there are {}")
     return {name: to_json(value, name) for name, value in settings.items()}

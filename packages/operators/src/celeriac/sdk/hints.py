@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections.abc
 import datetime
+import enum
 import inspect
 import pathlib
 import re
@@ -14,7 +15,9 @@ from typing import Annotated, Any, Literal, TypeVar, Union, get_args, get_origin
 
 from ..connections import Connection
 from ..steps.step_context import StepContext
+from ..values.records import is_enum, is_record
 from .errors import DagError, Json
+from .frames import Dataset
 from .models import Model
 
 # The metrics of a report, as an `@operator` receives or returns them.
@@ -122,6 +125,15 @@ def describe_type(hint: object, name: str) -> Json:
             kinds += [_TYPES[type(value)] for value in arguments]
             if all(get_origin(other) is Literal or other is type(None) for other in choices):
                 schema["enum"] = [*schema.get("enum", []), *arguments]
+        elif (is_enum(choice) or is_record(choice)) and sum(each is not type(None) for each in choices) > 1:
+            raise DagError(
+                f"{name} can be {choice.__name__} or None, but nothing else: its hint must tell what to build"
+            )
+        elif is_enum(choice) and all(isinstance(each.value, str | int | float) for each in choice):
+            kinds += [_TYPES[type(each.value)] for each in choice]
+            schema |= {} if issubclass(choice, enum.Flag) else {"enum": [each.value for each in choice]}
+        elif is_record(choice) and choice is not Dataset:
+            kinds.append("object")
         elif origin in _TYPES:
             kinds.append(_TYPES[origin])
             is_uniform = len(arguments) == 1 or arguments[1:] == (...,)
@@ -132,7 +144,8 @@ def describe_type(hint: object, name: str) -> Json:
         else:
             raise DagError(
                 f"the parameter {name} cannot have the type {inspect.formatannotation(choice)}; use pandas.DataFrame, "
-                "str, int, float, bool, date, datetime, Literal, list, tuple or dict. To get it from another "
+                "str, int, float, bool, date, datetime, Literal, list, tuple, dict, a dataclass, or an Enum of strings "
+                "or numbers. To get it from another "
                 "operator, use a Series, an array, a Polars frame, a Path, celeriac.Model for a model, "
                 "or celeriac.Object[…] for anything else"
             )
@@ -140,6 +153,14 @@ def describe_type(hint: object, name: str) -> Json:
     if "enum" in schema and "null" in kinds and None not in schema["enum"]:
         schema["enum"].append(None)
     return {"type": kinds[0] if len(kinds) == 1 else kinds, **schema}
+
+
+def is_value(hint: object) -> bool:
+    """Whether a result of this type can travel as a value."""
+    try:
+        return bool(describe_type(hint, "result"))
+    except DagError:
+        return False
 
 
 def infer_hint(default: object) -> object:

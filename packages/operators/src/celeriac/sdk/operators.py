@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import dis
 import functools
 import inspect
+import itertools
 import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -16,14 +18,16 @@ from ..steps.step_context import StepContext
 from . import hints
 from .arguments import ArgumentWriter
 from .errors import DagError, Json
-from .expressions import to_json
+from .expressions import item, to_json
 from .frames import Dataset
-from .graph import Graph, Node, Port, Settings, Step, building, check_settings
+from .graph import Graph, Node, Port, Settings, Step, building, check_settings, refuse_order
 
 P = ParamSpec("P")
 R = TypeVar("R")
 C = TypeVar("C", bound=type[Any])
 
+# The kind of a result that is no output.
+_VALUE = "Result"
 # Ports of a class. As with built-in transforms, a wired transform is applied instead of fitting a new one.
 _FITTED_PORTS = [Port("table", ("Table",)), Port("transform", ("Transform",), is_required=False)]
 
@@ -76,7 +80,9 @@ class Decorator:
             advice = "; for the step's context, write ctx: StepContext" if "'ctx'" in str(problem) else ""
             raise DagError(f"{name}({', '.join(own)}): {problem}{advice}") from None
         wired = {index: values.pop(port.name, None) for index, port in enumerate(inputs)}
-        outputs = [Port(port.name, port.types) for port in _FITTED_PORTS] if is_class else _read_outputs(target)
+        results = [Port(port.name, port.types) for port in _FITTED_PORTS] if is_class else _read_outputs(target)
+        outputs = [port for port in results if port.types != (_VALUE,)]
+        returns = [] if outputs == results else [port.name for port in results]
         decoration = Decoration(
             is_decorator=lambda value: value is operator or isinstance(value, Decorator),
             unwrap=lambda value: value.function if isinstance(value, Operator) else value,
@@ -89,13 +95,16 @@ class Decorator:
             "file": bundle.entry,
             "function": bundle.function,
             "params": arguments,
+            "returns": returns,
             **self.params,
         }
         params = {key: value for key, value in params.items() if value}
         params |= {"inputs": [*map(_write_port, inputs)], "outputs": [*map(_write_port, outputs)]}
         details = {"algo_name": "python", "params": params | {"schema": schema, "bundle": bundle.id}, **self.settings}
         details |= {"python_types": {"params": types}} if types else {}
-        return graph.add(name, Node(details, inputs, outputs, bundle, changes=changes), wired, step_id, when)
+        item_hint = next((wanted[key] for key, each in values.items() if each is item), None)
+        node = Node(details, inputs, outputs, bundle, changes=changes, returns=returns, item_hint=item_hint)
+        return graph.add(name, node, wired, step_id, when)
 
 
 class Operator(Generic[P, R]):
@@ -135,6 +144,8 @@ class Operator(Generic[P, R]):
         own = StepContext(connections=dict.fromkeys(named))
         ctx = given.setdefault("ctx", own) if has_context else own
         return function(**given | {name: ctx.connection(each) for name, each in chosen.items()})
+
+    __rshift__ = __lshift__ = __rrshift__ = __rlshift__ = refuse_order
 
     def __reduce__(self) -> str:
         return self.function.__qualname__
@@ -245,13 +256,22 @@ def _read_interface(target: Any) -> tuple[list[Port], Json, inspect.Signature]:
         with contextlib.suppress(DagError):
             if (default := to_json(each.default, name)) == each.default:
                 spec["default"] = default
-    schema = {"title": target.__name__, "description": hints.read_summary(docstring), "required": required}
+    schema: Json = {"title": target.__name__, "description": hints.read_summary(docstring), "required": required}
+    # The server cannot see into a bundle, and needs this to report gaps in a schedule's intervals.
+    schema["x-reads-interval"] = has_context and _reads_interval(target)
     if is_class:
         named = [each.replace(kind=make.KEYWORD_ONLY) for each in parameters]
         table = make("table", make.POSITIONAL_OR_KEYWORD)
         parameters = [table, table.replace(name="transform", default=None), *named]
     schema = {key: value for key, value in schema.items() if value} | {"properties": properties}
     return inputs, schema, inspect.Signature(parameters)
+
+
+def _reads_interval(function: Callable[..., Any]) -> bool:
+    """Looks for `ctx.interval` in the bytecode, where one instruction may load two variables."""
+    loaded = [each.argval for each in dis.get_instructions(inspect.unwrap(function)) if each.opname != "EXTENDED_ARG"]
+    names = [each[-1] if isinstance(each, tuple) and each else each for each in loaded]
+    return ("ctx", "interval") in itertools.pairwise(names)
 
 
 def _takes_context(function: Callable[..., Any]) -> bool:
@@ -261,12 +281,14 @@ def _takes_context(function: Callable[..., Any]) -> bool:
 
 
 def _read_outputs(function: Callable[..., Any]) -> list[Port]:
-    """A DataFrame is a table, and a dict is a report. A tuple has several, and a NamedTuple also names them."""
+    """A DataFrame is a table, a dict a report, and plain data a value. A tuple has several; a NamedTuple names them."""
     hint = hints.resolve_hint(read_signature(function).return_annotation, function)
     if hint is None:
         return []
     names = () if hints.find_port_type(hint) else getattr(hint, "_fields", ())
     members = list(get_args(hint)) if get_origin(hint) is tuple else [hint]
+    if ... in members and hints.is_value(hint):
+        members = [hint]
     if names:
         fields = read_signature(get_origin(hint) or hint).parameters.values()
         members = [each.annotation for each in fields if each.annotation is not each.empty]
@@ -277,6 +299,7 @@ def _read_outputs(function: Callable[..., Any]) -> list[Port]:
         is_dict = inspect.isclass(origin) and issubclass(origin, Mapping)
         is_table = member is hints.EMPTY or getattr(member, "__name__", "") == "Series"
         kind = hints.find_port_type(member) or ("Report" if is_dict else "Table" if is_table else None)
+        kind = kind or (_VALUE if hints.is_value(member) else None)
         if hint is tuple or member is ...:
             raise DagError(
                 f"{function.__name__} cannot return {inspect.formatannotation(hint)}; "
@@ -285,7 +308,8 @@ def _read_outputs(function: Callable[..., Any]) -> list[Port]:
         if kind is None:
             raise DagError(
                 f"{function.__name__} cannot return {inspect.formatannotation(member)}; return a pandas DataFrame, "
-                "a Series, an array, a Polars frame, a Path, a dict of metrics, a tuple of those, or None. "
+                "a Series, an array, a Polars frame, a Path, a dict of metrics, a number, a string, a list, "
+                "a dataclass, an Enum, a tuple of those, or None. "
                 "Write -> Model for a model, and -> celeriac.Object[…] to pickle anything else"
             )
         count = sum(port.types == (kind,) for port in ports)

@@ -23,6 +23,7 @@ from ..runtime.signatures import read_signature
 from ..storage.folders import Unstorable
 from ..tracking.journal import Channel
 from ..values.hinted import follow_hint
+from ..values.records import evaluate_hint, holds_class, rebuild
 from .devices import load_pickle
 from .failures import with_user_errors
 from .libraries import Seal, find_libraries, list_code_imports, take_seal
@@ -33,7 +34,7 @@ from .objects import Pickled
 from .port_values import PACKERS, Scope, TableInput, open_input
 from .probing import Findings, probe_step
 from .reports import note_outputs
-from .returned import locate_return, split_returned
+from .returned import locate_return, split_returned, take_values
 from .source import Source, load_params
 from .step_context import PARAMETER, StepContext, takes_context
 
@@ -56,6 +57,8 @@ class Program:
         self._frames = source.get("frames", {})
         self._is_pandas = self._frames.get("is_pandas", False)
         self._state: Any = None
+        self._ports: list[tuple[str, str]] = []
+        self._has_read_times = False
         self._callable = self._load_callable()
         self._scope = Scope(source, self._modules, self._callable, self._is_pandas)
         if state is not None:
@@ -78,16 +81,18 @@ class Program:
         is_dry_run: bool = False,
         connections: dict[str, Connection] | None = None,
         channel: Channel | None = None,
+        facts: dict[str, Any] | None = None,
     ) -> tuple[list[Any], dict[str, Any]]:
         """The packed result for each (name, type) of `outputs`, and the step's values.
 
-        It empties `inputs`, so that no table stays in memory beside its frame.
+        It empties `inputs`, so that no table stays in memory beside its frame. `facts` are further arguments of `ctx`.
         """
         is_large = any(isinstance(sent, TableInput) and len(sent.packed.table) > LARGE_ROWS for sent in inputs.values())
         values = {name: self._open_input(inputs.pop(name)) for name in list(inputs)}
         if is_large:
             release_free_memory()
-        ctx = StepContext(is_dry_run=is_dry_run, connections=connections, channel=channel)
+        ctx = StepContext(is_dry_run=is_dry_run, connections=connections, channel=channel, **facts or {})
+        self._ports = outputs
         ctx.recorder.name_file = self._modules.name_file
         with self._running(), pickle_as_script():
             returned = split_returned(self._call(values, ctx), outputs)
@@ -95,7 +100,11 @@ class Program:
         values.clear()
         results = [self._pack_output(returned.pop(0), name, kind) for name, kind in outputs]
         ctx.recorder.warn_of_discarded(self._modules.folder, self._source["files"])
+        self._has_read_times = ctx.has_read_times
         return results, ctx.values
+
+    def has_read_times(self) -> bool:
+        return self._has_read_times
 
     def visit_model(self, port: str, visit: Callable[..., Any], request: object) -> Any:
         """Calls `visit` in this process with the object that `run` got for a Model output."""
@@ -209,6 +218,18 @@ class Program:
         return found
 
     def _call(self, values: dict[str, Any], ctx: StepContext | None = None) -> Any:
+        """The result for the outputs. The values among what the function returns go to `ctx`."""
+        returned = self._invoke(values, ctx)
+        if not (names := self._source.get("returns")):
+            return returned
+        if ctx is None:
+            raise InvalidParams(f"{self._entry}: a row-wise step returns only its table; set values in another step")
+        returned, passed = take_values(returned, names, self._ports)
+        for name, value in passed.items():
+            ctx.value(name, value)
+        return returned
+
+    def _invoke(self, values: dict[str, Any], ctx: StepContext | None) -> Any:
         if self._source["function"] is None:
             offered = self._offer_context(ctx) if takes_context(self._callable, skipped=2) else {}
             return self._callable(list(values.values()), load_params(self._source), **offered)
@@ -253,10 +274,22 @@ class Program:
             )
         return {PARAMETER: ctx}
 
+    @functools.cached_property
+    def _hints(self) -> dict[str, Any]:
+        names = getattr(inspect.unwrap(self._callable), "__globals__", vars(self._module))
+        declared = read_signature(self._callable).parameters
+        return {name: evaluate_hint(each.annotation, names) for name, each in declared.items()}
+
     def _keywords(self) -> dict[str, Any]:
-        """JSON has no dates and no tuples, so a value becomes one where the annotation asks for it."""
+        """JSON has no dates, tuples, enums or dataclasses, so a value becomes one where the annotation asks for it."""
         keywords = load_params(self._source)
         for name, parameter in read_signature(self._callable).parameters.items():
+            if name in keywords and holds_class(hint := self._hints[name]):
+                try:
+                    keywords[name] = rebuild(keywords[name], hint)
+                except (TypeError, ValueError) as problem:
+                    raise InvalidParams(f"{self._entry}: the parameter {name} does not fit: {problem}") from None
+                continue
             if name in keywords and self._source.get("python_types"):
                 keywords[name] = follow_hint(keywords[name], _name_type(parameter.annotation))
             if isinstance(keywords.get(name), str) and (wanted := _MOMENT.fullmatch(_name_type(parameter.annotation))):

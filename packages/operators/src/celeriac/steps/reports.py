@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import decimal
 import json
 import math
 import numbers
 import os
 import re
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -19,7 +20,7 @@ from ..dataframes.frames import describe_value
 from ..errors import InvalidParams, InvalidValue, SoftTimeLimitExceeded
 from ..tracking.figures import find_writer
 from ..tracking.recorder import Recorder
-from ..values import Values, to_json
+from ..values import Values, describe_lost_digits, to_json
 
 # The sidecar of a report holds its dict.
 MOST_BYTES = 200_000
@@ -81,8 +82,17 @@ def note_outputs(returned: list[Any], outputs: list[tuple[str, str]], recorder: 
     for index, (_, kind) in enumerate(outputs):
         if kind == "Report":
             returned[index] = _keep_figures(returned[index], recorder)
+            _warn_of_rounded_entries(returned[index], recorder)
         elif kind in ("Files", "Model") and isinstance(returned[index], (str, os.PathLike)):
             recorder.mark_kept(returned[index])
+
+
+def _warn_of_rounded_entries(report: Any, recorder: Recorder) -> None:
+    for name, item in _flatten(report) if isinstance(report, (Mapping, pd.Series)) else ():
+        if isinstance(item, (decimal.Decimal, list, tuple)):
+            with contextlib.suppress(InvalidValue, RecursionError):  # Such an entry does not become a value.
+                if loss := describe_lost_digits(item):
+                    recorder.warn("value_rounded", f'the entry "{name}" of the report {loss}')
 
 
 def _keep_figures(value: Any, recorder: Recorder, path: tuple[str, ...] = ()) -> Any:
@@ -105,13 +115,16 @@ def _keep_figures(value: Any, recorder: Recorder, path: tuple[str, ...] = ()) ->
         return value
 
 
-def choose_values(reports: Iterable[Report], passed: Mapping[str, Any], metrics: Container[str]) -> dict[str, Any]:
+def choose_values(
+    reports: Iterable[Report], passed: Mapping[str, Any], metrics: Container[str], item_lists: Collection[str] = ()
+) -> dict[str, Any]:
     """The entries that hide no metric and fit beside the values of `ctx.value`. Small ones come first."""
     offered = [pair for each in reports for pair in each.values if pair[0] not in passed and pair[0] not in metrics]
-    chosen, room = Values(), MOST_VALUE_BYTES - len(json.dumps(passed))
+    small = {name: value for name, value in passed.items() if name not in item_lists}
+    chosen, room = Values(item_lists), MOST_VALUE_BYTES - len(json.dumps(small))
     for name, value in sorted(dict(offered).items(), key=lambda pair: len(json.dumps(pair))):
         try:
-            if (room := room - len(json.dumps({name: value}))) < 0:
+            if name not in item_lists and (room := room - len(json.dumps({name: value}))) < 0:
                 raise InvalidValue(f"the values would exceed {MOST_VALUE_BYTES:,} bytes; use ctx.value or a table")
             chosen.set(name, value)
         except InvalidValue as problem:
@@ -151,6 +164,8 @@ def _flatten(entries: Mapping[Any, Any] | pd.Series) -> Iterator[tuple[str, Any]
 
 def _to_figure(item: Any) -> float | str | None:
     if isinstance(item, (numbers.Integral, np.bool_)):
+        return int(item)
+    if isinstance(item, decimal.Decimal) and item.is_finite() and item == int(item) != float(item):
         return int(item)
     if isinstance(item, _NUMBERS):
         return float(item) if math.isfinite(item) else None

@@ -12,7 +12,25 @@ import pandas as pd
 
 from ..dataframes.frames import describe_value
 from ..errors import InvalidParams
+from ..values.records import is_record, unpack_record
 from .failures import NameFile
+
+
+def name_values(returned: dict[str, Any]) -> dict[str, Any]:
+    """Adds the fields of a dataclass that is returned alone, so that each is a value too."""
+    first, *others = returned.values() or [None]
+    return (unpack_record(first) if is_record(type(first)) and not others else {}) | returned
+
+
+def take_values(returned: Any, names: list[str], outputs: list[tuple[str, str]]) -> tuple[Any, dict[str, Any]]:
+    """Splits a result whose parts have the `names` into that of the outputs alone, and the values."""
+    if len(names) > 1 and not (isinstance(returned, (tuple, list)) and len(returned) == len(names)):
+        raise InvalidParams(f"the step returned {describe_value(returned)}; return a tuple of {', '.join(names)}")
+    parts = {name: returned[at] if len(names) > 1 else returned for at, name in enumerate(names)}
+    if missing := [name for name, _ in outputs if name not in parts]:
+        raise InvalidParams(f"returns lacks the output {missing[0]}; add it at its place")
+    rest = tuple(parts.pop(name) for name, _ in outputs)
+    return rest[0] if [kind for _, kind in outputs] == ["Object"] else rest, name_values(parts)
 
 
 def split_returned(returned: Any, outputs: list[tuple[str, str]]) -> list[Any]:

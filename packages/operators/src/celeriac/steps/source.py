@@ -22,6 +22,7 @@ class _LaterFields(TypedDict, total=False):
     """Models of earlier releases lack these."""
 
     python_types: Form
+    returns: list[str]
     frames: Notes  # For a served operator, it also has the types that its columns had in training.
 
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
+from datetime import datetime
 from pathlib import Path
 from typing import Any, NoReturn, SupportsFloat, SupportsInt
 
@@ -13,7 +14,7 @@ from ..runtime.signatures import read_signature
 from ..tracking.checkpoint import Checkpoint
 from ..tracking.journal import Channel
 from ..tracking.recorder import Recorder
-from ..values import Values
+from ..values import Values, describe_lost_digits
 from .polling import Duration, create_not_yet
 
 PARAMETER = "ctx"
@@ -25,7 +26,8 @@ class StepContext:
 
     A dry run runs the function too. If `is_dry_run` is true, it should change nothing outside the run.
     A unit test can pass `connections`, as a worker's variables define them. None stands for the variable itself.
-    Afterwards it can check `values`, `metrics`, `curves`, `files` and `links`. Only a worker passes `channel`.
+    Afterwards it can check `values`, `metrics`, `curves`, `files` and `links`. It can also pass `interval`
+    and `attempt`. Only a worker passes `channel` and `item_lists`.
     """
 
     def __init__(
@@ -33,13 +35,33 @@ class StepContext:
         *,
         is_dry_run: bool = False,
         connections: Mapping[str, Definition | None] | None = None,
+        interval: tuple[datetime, datetime] | None = None,
+        attempt: int = 1,
         channel: Channel | None = None,
+        item_lists: Collection[str] = (),
     ) -> None:
         self.is_dry_run = is_dry_run
         self._connections = {name.lower(): each for name, each in (connections or {}).items()}
-        self._values = Values()
+        self.attempt = attempt  # It counts from 1, through retries, polls and reruns.
+        self._interval, self.has_read_times = interval, False
+        self._values = Values(item_lists)
         self.recorder = Recorder(channel)
         self._checkpoint = Checkpoint(self.recorder)
+
+    @property
+    def interval(self) -> tuple[datetime, datetime]:
+        """The time that the run stands for, in UTC: from the previous due time up to, but without, its own."""
+        self.has_read_times = True
+        if self._interval is not None:
+            return self._interval
+        if self.recorder.is_in_run:
+            raise InvalidParams("this manual run has no interval; give the DAG an edition, or the run a due time")
+        raise InvalidParams("a direct call has no interval; pass ctx=StepContext(interval=(start, end))")
+
+    @property
+    def due_at(self) -> datetime:
+        """When the run was due, which is the end of its interval."""
+        return self.interval[1]
 
     @property
     def values(self) -> dict[str, Any]:
@@ -49,6 +71,8 @@ class StepContext:
     def value(self, name: str, value: object) -> None:
         """Passes a small JSON value to other operators, which read it as `${{ operators.ID.NAME }}`."""
         self._values.set(name, value)
+        if loss := describe_lost_digits(value):
+            self.recorder.warn("value_rounded", f'the value "{name}" {loss}')
 
     def metric(self, name: str, value: SupportsFloat, step: SupportsInt | None = None) -> None:
         """Records a number. The last one becomes a metric of the operator. With `step`, it is a point of a curve."""

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import datetime as dt
 import decimal
+import enum
 import json
 import math
 import re
 import sys
 import uuid
-from collections.abc import Mapping, Sized
+from collections.abc import Collection, Mapping, Sized
 from pathlib import PurePath
 from typing import Any
 
@@ -20,9 +21,11 @@ from ..errors import InvalidValue
 from ..runtime.compat import zip
 from .forms import LARGEST_INTEGER as LARGEST_INTEGER
 from .forms import encode
+from .records import is_record, unpack_record
 
-# The same as `maxValuesBytes` in packages/core.
+# The same as `maxValuesBytes` and `maxItemListsBytes` in packages/core.
 MOST_BYTES = 200_000
+MOST_ITEM_BYTES = 8_000_000
 MOST_LEVELS = 32
 LONGEST_NAME = 200
 UNSTORABLE = re.compile("[\0\ud800-\udfff]")
@@ -31,7 +34,10 @@ UNSTORABLE = re.compile("[\0\ud800-\udfff]")
 class Values:
     """The values of one attempt, as `to_json` gives them. Setting a name again replaces its value."""
 
-    def __init__(self) -> None:
+    def __init__(self, item_lists: Collection[str] = ()) -> None:
+        """`item_lists` names the lists that a `for_each` repeats over, which have room of their own."""
+        self._item_lists = item_lists
+        self._list_sizes: dict[str, int] = {}
         self.by_name: dict[str, Any] = {}
         self._sizes: dict[str, int] = {}
         self._bytes = len("{")
@@ -48,10 +54,35 @@ class Values:
         except ValueError as problem:
             raise InvalidValue(f'the value "{name}" has {problem}; rename one') from None
         size = len(json.dumps({name: plain}, ensure_ascii=False, separators=(",", ":")).encode()) - len("{")
+        list_size = size if name in self._item_lists and isinstance(converted, list) else 0
+        if sum((self._list_sizes | {name: list_size}).values()) > MOST_ITEM_BYTES:
+            raise InvalidValue(
+                f'the list "{name}" is too large: {size:,} bytes, and the lists of a for_each may have '
+                f"{MOST_ITEM_BYTES:,}; keep only the columns that the items need"
+            )
+        size -= list_size
         total = self._bytes - self._sizes.get(name, 0) + size
         if total > MOST_BYTES:
             raise _too_large(f'the value "{name}"', f"{total:,} bytes")
         self.by_name[str(name)], self._sizes[name], self._bytes = converted, size, total
+        if name in self._item_lists:
+            self._list_sizes[name] = list_size
+
+
+def describe_lost_digits(value: object) -> str | None:
+    """Values and metrics hold a decimal as a float. Returns a clause about the first one that this changes."""
+    if (lost := _find_rounded(value)) is None:
+        return None
+    return f"has {lost}, which became {float(lost)}; to keep every digit, pass it as text"
+
+
+def _find_rounded(value: Any) -> decimal.Decimal | None:
+    value = _unwrap(value)
+    if isinstance(value, decimal.Decimal):
+        is_kept = not value.is_finite() or value in (int(value), decimal.Decimal(repr(float(value))))
+        return None if is_kept else value
+    parts = value.values() if isinstance(value, Mapping) else value if isinstance(value, (list, tuple)) else ()
+    return next(filter(None, map(_find_rounded, parts)), None)
 
 
 def to_json(value: Any, place: str, level: int = 0) -> Any:
@@ -73,7 +104,16 @@ def to_json(value: Any, place: str, level: int = 0) -> Any:
 
 
 def _unwrap(value: Any) -> Any:
-    """Replaces a value of NumPy, pandas or Arrow with one of Python. The items of a list stay as they are."""
+    """Replaces an enum, a dataclass or a value of NumPy, pandas or Arrow with a plain one. Its parts stay."""
+    if type(value) in (str, int, float):
+        return value
+    if isinstance(value, enum.Enum):
+        return value.value
+    if is_record(type(value)):
+        try:
+            return unpack_record(value)
+        except ValueError as problem:
+            raise InvalidValue(str(problem)) from None
     np, pd, pa = (sys.modules.get(name) for name in ("numpy", "pandas", "pyarrow"))
     if np is not None and isinstance(value, (np.ndarray, np.generic)):
         return _unwrap_numpy(value, np)

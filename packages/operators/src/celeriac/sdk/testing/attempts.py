@@ -16,6 +16,7 @@ from ...manifests import registry
 from ...manifests.plain_names import find_full_name
 from ...preview.policy import PURE_CATEGORIES
 from ...storage import uris
+from ...values import to_json
 from ...values.forms import decode
 from ..algorithms import load_manifests
 from ..display import notify
@@ -24,11 +25,12 @@ from ..graph import Node
 from .bodies import fill_body
 from .references import Filler
 from .requirements import check_requirements
-from .supplied import Inputs, store_result, suggest_result
+from .supplied import Inputs, add_values, store_result, suggest_result
 from .user_code import list_bypassed_mocks
 from .workspace import Workspace
 
 _PYTHON, _READ_FILE = "algo_local_python", "algo_local_read_file"
+_LAST_VALUE = "algo_local_last_value"
 _WRITERS = ("algo_local_write_file", "algo_local_write_sql", "algo_local_write_dataset", "algo_dc_write")
 # The worker's part of a deployment only packs and checks the model. Registering it is the scheduler's part.
 _HARMLESS = (_PYTHON, "algo_local_model_deploy", "algo_local_pass_through")
@@ -58,6 +60,8 @@ class Attempts:
             given = given(arguments) if callable(given) else given
             if isinstance(given, BaseException):
                 raise given
+            if algo_name == _LAST_VALUE:
+                return _answer_last_value(params, given)
             if algo_name != _READ_FILE:
                 return store_result(name, node, given, self.workspace, self.frames)
             unused = ["uri", "connection", "format"]
@@ -65,6 +69,8 @@ class Attempts:
                 unused += LAYOUT_OPTIONS + NOTATION_OPTIONS
             params = {key: value for key, value in params.items() if key not in unused}
             params["data_id"] = self.inputs.add_dataset(given)
+        if algo_name == _LAST_VALUE:
+            return _answer_last_value(params, params.get("default"))
         if "wait" in node.details and arguments.keys() <= {"for", "until", "timezone"}:
             return {}
         if algo_name in _WRITERS:
@@ -114,6 +120,12 @@ class Attempts:
                         f"{name} reads data set {wanted}; supply it, as in test(inputs={{{wanted!r}: frame}})"
                     )
                 self.workspace.add_dataset(wanted, self.inputs.datasets[str(wanted)])
+
+
+def _answer_last_value(params: Json, value: object) -> Json:
+    return add_values(
+        {}, {"result": to_json(value, "the last value"), "run_id": None, "key": str(params.get("key", ""))}
+    )
 
 
 def _ask_for_result(node: Node, reason: str) -> CeleriacError:

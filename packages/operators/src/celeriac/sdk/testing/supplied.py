@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +12,8 @@ import numpy as np
 import pandas as pd
 
 from ...dataframes.polars_frames import is_polars
-from ...errors import did_you_mean
+from ...errors import InvalidParams, did_you_mean
+from ...steps.returned import take_values
 from ...values import Values
 from ...values.forms import decode, encode
 from ..errors import CeleriacError, Json
@@ -65,7 +66,7 @@ class Inputs:
 
 
 def suggest_result(node: Node) -> str:
-    if "task" in node.details:
+    if "task" in node.details or node.returns:
         return "its_result"
     kinds = {"Table": "frame", "Report": "metrics", "Files": "path", "Object": "an_object", "Model": "loaded_model"}
     parts = [kinds.get(port.types[0], "output_of_another_test") for port in _list_ports(node, 1)]
@@ -73,12 +74,18 @@ def suggest_result(node: Node) -> str:
 
 
 def store_result(name: str, node: Node, given: Any, workspace: Workspace, frames: Json) -> Json:
-    """`given` is what a task returns. For other operators it has their outputs in order, and then a dict of values."""
+    """`given` is what a task or a function with values returns. Otherwise it has the outputs, and a dict of values."""
     if "task" in node.details:
         return add_values({}, _check_values({"result": given, **(given if isinstance(given, dict) else {})}))
     parts = list(given) if isinstance(given, tuple) else [] if given is None else [given]
     if [port.types for port in node.outputs or ()] == [("Object",)]:  # It may itself be a tuple.
         parts = [given]
+    if node.returns:
+        try:
+            rest, named = take_values(given, list(node.returns), [(port.name, "") for port in node.outputs or ()])
+        except InvalidParams:
+            raise CeleriacError(f"inputs needs a tuple of {', '.join(node.returns)} for {name}") from None
+        parts = [*rest, named]
     ports = _list_ports(node, sum(not isinstance(part, Mapping) for part in parts))
     values = parts.pop() if len(parts) > len(ports) else {}
     if len(parts) != len(ports) or not isinstance(values, Mapping) or not all(map(_fits, parts, ports)):
@@ -99,7 +106,8 @@ def store_result(name: str, node: Node, given: Any, workspace: Workspace, frames
             result["outputs"][str(index)] = {"type": part.type, "uri": part._view["uri"]}
     for index, copy in copies.items():
         result["outputs"][str(index)] = {"type": "Model", "uri": copy.store(workspace.create_path())}
-    return add_values(result, _check_values({**values, **({"run_id": RUN_ID} if "run" in node.details else {})}))
+    values = {**values, **({"run_id": RUN_ID} if "run" in node.details else {})}
+    return add_values(result, _check_values(values, workspace.item_lists.get(name, ())))
 
 
 def add_values(result: Json, values: Json) -> Json:
@@ -108,8 +116,8 @@ def add_values(result: Json, values: Json) -> Json:
     return result | {"values": {name: plain[name] for name in earlier | values}, "values_form": form}
 
 
-def _check_values(given: Json) -> Json:
-    values = Values()
+def _check_values(given: Json, item_lists: Collection[str] = ()) -> Json:
+    values = Values(item_lists)
     for name, value in given.items():
         values.set(str(name), value)
     return values.by_name

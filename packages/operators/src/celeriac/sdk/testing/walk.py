@@ -26,6 +26,7 @@ from .local_run import LocalRun, Outcome, StoredAnswers
 from .order import Order
 from .references import REFERENCE, Filler, find_owner, read_condition, to_plain
 from .run_values import RunValues
+from .skips import Skip, resolve_skips
 from .supplied import Inputs, add_values
 from .workspace import Workspace
 
@@ -57,6 +58,9 @@ class Walk:
         defaults: dict[str, Any] = {name: content[name] for name in ("frames", "list_answers") if name in content}
         self._attempts = Attempts(self._workspace, supplied, defaults, connections)
         self._outcomes: dict[str, Outcome] = {}
+        for node in self._nodes.values():
+            if source := self._find_source(node.details.get("for_each")):
+                self._workspace.item_lists.setdefault(source[0], []).append(source[1])
 
     def run(self) -> LocalRun:
         # Workers use one thread, and sums that are split among threads round differently.
@@ -90,7 +94,7 @@ class Walk:
         return outcome
 
     def _attempt(self, name: str, node: Node, scope: Json) -> Outcome:
-        wired = {}
+        node, wired = resolve_skips(node, self._find_skip), {}
         for port, (source, index) in node.sources.items():
             outcome = self._outcomes[source.id]
             if (output := outcome.result.get("outputs", {}).get(str(index))) or outcome.state == "skipped":
@@ -138,12 +142,22 @@ class Walk:
 
     def _read_list(self, written: Any) -> tuple[Any, set[int]]:
         """The list of a `for_each`, and its gaps if it is the list of another one."""
-        whole = REFERENCE.fullmatch(written) if isinstance(written, str) else None
-        name = whole[2].removeprefix("operators.") if whole and whole[2].startswith("operators.") else ""
-        if (owner := find_owner(name, self._nodes)) is None:
+        if (source := self._find_source(written)) is None:
             return Filler(partial(self._look_up, drops_gaps=True)).fill(written), set()
-        key = name.removeprefix(f"{owner}.")
+        owner, key = source
         return self._read_value(owner, key), self._outcomes[owner].list_gaps(key)
+
+    def _find_source(self, written: object) -> tuple[str, str] | None:
+        """The operator and the name of its value, if `written` is nothing but a reference to that."""
+        whole = REFERENCE.fullmatch(written) if isinstance(written, str) else None
+        area, _, name = whole[2].partition(".") if whole and not whole[1] else ("", "", "")
+        owner = find_owner(name, self._nodes) if area == "operators" else None
+        return None if owner is None else (owner, name.removeprefix(f"{owner}."))
+
+    def _find_skip(self, written: object) -> Skip:
+        if (source := self._find_source(written)) is None or self._outcomes[source[0]].state != "skipped":
+            return None
+        return "for_each" if "for_each" in self._nodes[source[0]].details else "branch"
 
     def _append_tables(self, node: Node, listed: list[Any], items: list[Outcome]) -> Json:
         ports = {port for each in self._nodes.values() for source, port in each.sources.values() if source is node}
@@ -182,6 +196,8 @@ class Walk:
 
     def _read_value(self, owner: str, key: str) -> Any:
         source, reference = self._outcomes[owner], f"operators.{owner}.{key}"
+        if source.state == "skipped" and "for_each" in self._nodes[owner].details:
+            return 0 if key in ("items", "failed_items") else []
         if source.state != "succeeded" and not (source.state == "failed" and source.hides_gaps):
             raise InvalidParams(f"{reference} is missing, because that operator's state is {source.state}")
         return _pick(source.read_values(), key, reference)

@@ -32,6 +32,7 @@ class Workspace:
         self._bundles, self.context = bundles, context
         self._datasets: dict[str, Json] = {}
         self.folders: dict[str, Path] = {}  # Of each operator that has run.
+        self.item_lists: dict[str, list[str]] = {}  # By operator: its values that a for_each repeats over.
         self._numbers = itertools.count()
         for each in (self._scratch, self._root / "bundles", self._root / "runs" / RUN_ID):
             each.mkdir(parents=True)
@@ -69,6 +70,7 @@ class Workspace:
             "artifact_root": uris.from_path(self._root),
             "datasets": self._datasets,
             "context": self.context,
+            "item_lists": self.item_lists.get(name),
             "connections": connections,
         }
         variables = {
