@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, test } from 'vitest'
 import { LedgerPlatform } from './ledger-platform.ts'
 import { checkLedger } from './ledger.ts'
+import { checkWriterLedger } from './writer-ledger.ts'
 
 const platform = new LedgerPlatform()
 beforeAll(() => platform.start())
@@ -13,3 +14,6 @@ const mishaps = ['changed times', 'child retry', 'outage', 'failure']
 test.for([0])('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
   checkLedger(platform, seed, mishaps),
 )
+
+test('after edits and repairs, each table is as if the runs had been in order, or a warning names the days', () =>
+  checkWriterLedger(platform, 100, { failures: ['some', null], edits: ['add a table', 'add a writer'] }))
