@@ -91,8 +91,8 @@ class Testable(ABC):
             inputs: A frame or a path for each data set. Under an operator's id, the result that replaces it: its
                 frames, a dict of its values, an exception, or a function from its arguments to one of those.
             interval: The previous due time and that of this run. Both are the current time by default.
-            connections: For Python operators, by name, as a worker's variable would define them. Any other
-                comes from its variable.
+            connections: By name, as a worker's variable would define them. SQL operators really run on these.
+                Only Python operators get any other from its variable.
         """
         from .testing.walk import Walk
 

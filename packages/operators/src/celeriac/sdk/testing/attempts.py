@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
@@ -23,6 +23,7 @@ from ..display import notify
 from ..errors import CeleriacError, Json
 from ..graph import Node
 from .bodies import fill_body
+from .databases import WRITE_SQL, bind_values, read_sql_call
 from .references import Filler
 from .requirements import check_requirements
 from .supplied import Inputs, add_values, store_result, suggest_result
@@ -31,7 +32,7 @@ from .workspace import Workspace
 
 _PYTHON, _READ_FILE = "algo_local_python", "algo_local_read_file"
 _LAST_VALUE = "algo_local_last_value"
-_WRITERS = ("algo_local_write_file", "algo_local_write_sql", "algo_local_write_dataset", "algo_dc_write")
+_WRITERS = ("algo_local_write_file", "algo_local_write_dataset", "algo_dc_write")
 # The worker's part of a deployment only packs and checks the model. Registering it is the scheduler's part.
 _HARMLESS = (_PYTHON, "algo_local_model_deploy", "algo_local_pass_through")
 
@@ -43,6 +44,8 @@ class Attempts:
     # The DAG's option `frames`, as a parameter of Python operators.
     frames: Json
     connections: Mapping[str, Definition]
+    # The supplied connections to which `write_sql` must not write.
+    unwritten: Collection[str] = ()
 
     def run(self, name: str, node: Node, wired: Json, look_up: Callable[[str], Any]) -> Json:
         """Raises CeleriacError if the caller must supply something, or else the operator's error."""
@@ -73,6 +76,8 @@ class Attempts:
             return _answer_last_value(params, params.get("default"))
         if "wait" in node.details and arguments.keys() <= {"for", "until", "timezone"}:
             return {}
+        if (call := read_sql_call(node)) is not None:
+            return self._run_sql(name, node, call[0], bind_values(call[1], look_up), wired)
         if algo_name in _WRITERS:
             return self._pass_on(name, wired)
         if not _stays_inside(manifest, params):
@@ -82,17 +87,32 @@ class Attempts:
         if node.bundle and (mocked := next(list_bypassed_mocks(node.bundle), None)):
             raise _ask_for_result(node, f"{mocked} is replaced here, but {name} would import the real one, as in a run")
         self._load_datasets(name, manifest, params)
-        connections = self._load_connections(name, params) if algo_name == _PYTHON else None
+        connections = self._load_connections(name, list_connection_names(params)) if algo_name == _PYTHON else None
         try:
             with check_requirements(name, node):
                 return self.workspace.execute(name, algo_name, params, wired, connections)
         except NotYet as wait:
             raise _ask_for_result(node, f"{name} called ctx.not_yet({str(wait)!r}), and a test does not wait") from None
 
-    def _load_connections(self, name: str, params: Json) -> Json:
-        """The connections that a Python operator names, as a worker hands them over."""
+    def _run_sql(self, name: str, node: Node, algo_name: str, params: Json, wired: Json) -> Json:
+        key = str(params.get("connection")).lower()
+        if key not in map(str.lower, self.connections):
+            if algo_name == WRITE_SQL:
+                return self._pass_on(name, wired)
+            database = f'test(connections={{"{key}": "sqlite:///test.db"}})'
+            raise _ask_for_result(node, f"a test does not run {name} without a database, as in {database}")
+        if algo_name == WRITE_SQL and key in self.unwritten:
+            notify(f'to let {name} write to the connection "{key}" of this test, give the DAG edition=2027')
+            return self._pass_on(name, wired)
+        try:
+            return self.workspace.execute(name, algo_name, params, wired, self._load_connections(name, [key]))
+        except NotYet as wait:
+            raise _ask_for_result(node, f"{name} would wait, because {wait}, and a test does not wait") from None
+
+    def _load_connections(self, name: str, keys: Iterable[str]) -> Json:
+        """The connections that an operator names, as a worker hands them over."""
         given, loaded = {key.lower(): each for key, each in self.connections.items()}, {}
-        for key in filter(is_connection_name, list_connection_names(params)):
+        for key in filter(is_connection_name, keys):
             try:
                 connection = define_connection(key, given[key]) if key in given else read_from_environment(key)
             except InvalidParams as problem:

@@ -72,6 +72,8 @@ class Workspace:
             "context": self.context,
             "item_lists": self.item_lists.get(name),
             "connections": connections,
+            # All tests share one run id, so the folder keeps a test from finding the receipts of another.
+            "work_key": f"0.0.{self._root.parent.name}",
         }
         variables = {
             "CELERIAC_SCRATCH_DIR": str(self._scratch),
