@@ -1,5 +1,6 @@
 """Runs that do the same piece of work share its receipts, in a database and for Spark."""
 
+from datetime import UTC, datetime
 from types import SimpleNamespace
 
 import pytest
@@ -80,6 +81,16 @@ def test_an_item_keeps_its_receipt_when_the_list_shifts(db):
     assert db.sql("SELECT * FROM t ORDER BY n") == [(1,), (2,)]
 
 
+@pytest.mark.parametrize("original", [doing("first", 0), released("older")])
+def test_a_renamed_writer_finds_the_receipt_and_a_new_one_with_its_id_does_not(db, original):
+    write(db, 1, original)
+    for n, operator, name in [(2, "store", "store~2"), (1, "save", "store")]:
+        fields = doing("second", 1, operator=operator, name=name, former=["older"])
+        fields["work"]["former_operator"] = name
+        write(db, n, fields)
+    assert db.sql("SELECT * FROM t ORDER BY n") == [(1,), (2,)]
+
+
 def test_the_value_of_an_item_stays_out_of_the_database(db):
     write(db, 1, doing("first", 0, operator="each.0", name=f'each["{"secret" * 20_000}"]'))
     assert "secret" not in str(db.sql("SELECT * FROM celeriac_writes"))
@@ -106,13 +117,22 @@ class Folder:
         self.receipts[receipt.id] = receipt
         self.written.append(receipt.content)
 
+    def mark(self, receipt):
+        self.receipts[receipt.id] = receipt
+
     def clean(self, receipt):
         pass
 
 
 def write_with_spark(target, content, fields, mode="append"):
     table = SimpleNamespace(sidecar={"data_hash": content}, rows=1)
-    context = {"work": None, "params": {"mode": mode}, "table": lambda _: table, "warn": lambda *_: None}
+    context = {
+        "work": None,
+        "due_at": None,
+        "params": {"mode": mode},
+        "table": lambda _: table,
+        "warn": lambda *_: None,
+    }
     write_once(SimpleNamespace(**context | fields), target)
 
 
@@ -127,3 +147,12 @@ def test_spark_follows_the_same_receipts(original):
         write_with_spark(target, "c", doing("third", 3), "replace")
     write_with_spark(target, "d", doing("first", 4, version=4), "replace")
     assert target.written == ["a", "c", "d"]
+
+
+def test_spark_warns_when_an_older_due_time_replaces_the_target():
+    target, warnings = Folder(), []
+    for day, mode in [(2, "replace"), (4, "append"), (1, "append"), (3, "replace")]:
+        fields = {"due_at": datetime(2026, 1, day, tzinfo=UTC), "warn": lambda _, text: warnings.append(text)}
+        write_with_spark(target, "a", released(str(day)) | fields, mode)
+    (warning,) = warnings
+    assert "due 2026-01-03T00:00:00Z, has written over sales after the run due 2026-01-04" in warning

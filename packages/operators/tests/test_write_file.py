@@ -253,3 +253,15 @@ def test_a_data_set_is_one_file_under_its_hash_however_often_the_attempt_execute
     assert [path.name for path in (workspace.root / "datasets").iterdir()] == [written["sha256"]]
     assert hashlib.sha256(file.read_bytes()).hexdigest() == written["sha256"]
     assert pq.read_table(file) == VALUES
+
+
+def test_an_older_due_time_warns_when_it_replaces_other_content(task):
+    def write(day, n):
+        context = {"due_at": f"2026-01-0{day}T00:00:00.000Z", "parameters": {}}
+        result = execute(task("a.parquet", pa.table({"n": [n]})) | {"context": context})
+        return "".join(each["message"] for each in result.get("warnings", []))
+
+    assert [write(2, 2), write(3, 3), write(1, 3)] == ["", "", ""]
+    for day in (1, 2, 2):
+        assert "after the run due 2026-01-03" in write(day, day)
+    assert write(3, 4) == ""

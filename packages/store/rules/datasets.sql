@@ -3,7 +3,7 @@
 -- Registers the data set that an operator wrote, in the transaction that records its success. The engine commits one
 -- success per attempt, so an attempt that was executed twice has one effect.
 -- The write is refused if the data set has changed since the run read it, and it is held if it would displace the data of
--- a later due time.
+-- a later due time. A write that may displace such data, such as that of a run by hand, gets a warning.
 CREATE FUNCTION register_written_dataset() RETURNS trigger
 LANGUAGE plpgsql
 SET enable_seqscan = off
@@ -90,6 +90,19 @@ BEGIN
 		)
 		WHERE t.run_id = NEW.run_id AND t.ordinal = NEW.ordinal;
 		RETURN NULL;
+	END IF;
+
+	IF v_last.dag_id = v_own.dag_id AND v_last.due_at > v_own.due_at AND v_run.moves_aliases IS NOT TRUE
+		AND v_base IS DISTINCT FROM dataset_file(v_current.uri)
+	THEN
+		UPDATE operator_tasks t SET result = t.result || jsonb_build_object(
+			'warnings', coalesce(t.result -> 'warnings', '[]') || jsonb_build_object('code', 'newer_data_overwritten', 'message', format(
+				'this run, due %s, has written over data set %s after run %s, due %s; run that due time again',
+				to_char(v_own.due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), v_id, v_last.root_id,
+				to_char(v_last.due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')
+			))
+		)
+		WHERE t.run_id = NEW.run_id AND t.ordinal = NEW.ordinal;
 	END IF;
 
 	INSERT INTO datasets (id, name, format, uri, bytes, rows, sha256, rename, columns, reading, created_at, team)

@@ -183,3 +183,18 @@ test('a rerun of an old run wipes no later ones, and a repeated backfill adds no
   expect((await site.waitFor(id, 'failed')).operators[2].error.code).toBe('CONFLICT_DATASET_CHANGED')
   expect(await totalNow(7)).toBe(1)
 })
+
+test('a run by hand warns when it displaces the data of a later due time', async () => {
+  site.scripts.set(
+    'fill',
+    writes(40, () => 1),
+  )
+  await register('fills', { fill: step })
+  const warningsOf = async (year: number) =>
+    (await site.waitFor(await start('fills', { due_at: `${year}-01-01` }), 'succeeded')).operators[0]
+      .warnings ?? []
+  expect([await warningsOf(2022), await warningsOf(2023)]).toEqual([[], []])
+  expect(await warningsOf(2021)).toEqual([
+    { code: 'newer_data_overwritten', message: expect.stringMatching(/due 2021-01-01.*due 2023-01-01/) },
+  ])
+})

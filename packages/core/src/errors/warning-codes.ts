@@ -65,6 +65,8 @@ export const warningCodes = {
     formula_text: 'A spreadsheet would run some written text as a formula. Set `format: spreadsheet`.',
     text_looks_typed: 'Written text reads back from CSV as another type. Read with `types`, or use Parquet.',
     column_renamed: '`pivot` numbered a column whose name is taken, ignoring case. Use the new name.',
+    newer_data_overwritten:
+      'The run wrote over data of a later due time. Run the later due times again, or upsert with `newer_by`.',
     dataset_held:
       'The data set keeps the rows of a run that was due later. To replace them, backfill with `--move-aliases`.',
   },
@@ -73,6 +75,8 @@ export const warningCodes = {
     sql_already_executed:
       'The rerun skipped statements that were already executed. If they are safe to repeat, set `idempotent: true`.',
     later_run_wrote: 'A later run of the same work has written, so this one did not. Check that run.',
+    sql_columns_missing:
+      'The input lacks columns of the table that have no default. Check its source, or set `missing_columns`.',
     sql_not_atomic: 'A statement ended the transaction early. Look for a `COMMIT`, as in a procedure.',
     sql_nothing_written: 'The table was not created, because the input has no columns. Check its source.',
     sql_rows_deleted: 'Rows were deleted and none written, because the input is empty. Check its source.',

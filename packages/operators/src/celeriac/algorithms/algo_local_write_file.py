@@ -45,7 +45,7 @@ def run(ctx: Context) -> None:
     try:
         check_kind(ctx, target, is_folder)
         put_in_place = upload if uris.is_s3(target) else publish
-        with put_in_place(target, ctx.outputs.attempt_id or ctx.outputs.prefix) as draft:
+        with put_in_place(target, ctx.outputs.attempt_id or ctx.outputs.prefix, ctx) as draft:
             if is_folder:
                 ctx.metric("files", write_folder(ctx, draft, form, keys))
             elif form.kind == "xlsx":

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+from datetime import datetime, timezone
 from typing import Any
 
 from ..context import Context
@@ -38,9 +39,10 @@ class Work:
         self.id = hash_id(work, operator)
         # Release 0.3 keeps each receipt under the run that writes it.
         self.own_id = hash_id(own, ctx.operator_id)
-        former = [hash_id(run, ctx.operator_id) for run in work.get("former", ())]
-        if operator.startswith(ctx.operator_id.rpartition(".")[0] + "["):
-            former.append(hash_id(work, ctx.operator_id))
+        self.former_operator: str = work.get("former_operator", ctx.operator_id)
+        former = [hash_id(run, self.former_operator) for run in work.get("former", ())]
+        if operator.startswith(self.former_operator.rpartition(".")[0] + "["):
+            former.append(hash_id(work, self.former_operator))
         self.ids = list(dict.fromkeys([self.id, self.own_id, *former]))
         # A due time's run has a name-based UUID. After a restore it comes again, with another time of creation.
         is_recurring = work["run_id"][13:15] == "-5"
@@ -59,3 +61,14 @@ class Work:
         if version > own and version >= FIRST_TIME:
             self._ctx.warn("later_run_wrote", "another run of the same work started later and has written already")
         return version < own
+
+
+def describe_overwrite(ctx: Context, target: str, first: str, last: str) -> str:
+    """The message of `newer_data_overwritten`. `first` and `last` are the later due times, from `isoformat`."""
+    own, first, last = (
+        f"{datetime.fromisoformat(each).astimezone(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+        for each in (str(ctx.due_at), first, last)
+    )
+    later = f"the run due {last}" if first == last else f"the runs due from {first} to {last}"
+    advice = "run that due time again" if first == last else "run those due times again, in order"
+    return f"this run, due {own}, has written over {target} after {later}, so newer data may be lost; {advice}"

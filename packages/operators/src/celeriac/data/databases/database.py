@@ -163,6 +163,14 @@ class Database(ABC):
         assignments = ", ".join(f"{name} = s.{name}" for name in names)
         self.execute(f"UPDATE {table} AS t SET {assignments} FROM {stage} AS s WHERE {match}")
 
+    def spell_difference(self, one: str, other: str) -> str:
+        """A condition that two cells of any type differ. Null equals null."""
+        return f"CAST({one} AS TEXT) IS DISTINCT FROM CAST({other} AS TEXT)"
+
+    def spell_sort_key(self, cell: str, column: TargetColumn) -> str:
+        """An expression that compares as the values of the column do."""
+        return cell
+
     def quote(self, name: str) -> str:
         return self.syntax.quote(name)
 

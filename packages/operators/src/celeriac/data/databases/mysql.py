@@ -270,14 +270,16 @@ class Mysql(Database):
                 problem = f"{target} is {engine}, so a failed write might not be rolled back"
                 raise InvalidInput(f"{problem}; write to a table with ENGINE = InnoDB")
             table = self.quote_table(target)
+            rows = self.execute(f"SHOW COLUMNS FROM {table}")
+            filled = frozenset(name for name, *_, default, extra in rows if default is not None or extra)
             columns = [
                 types.target_column(
                     column, _text(declared), nullable == "NO" and "auto_increment" not in extra, self._zone
                 )
-                for column, declared, nullable, _, _, extra in self.execute(f"SHOW COLUMNS FROM {table}")
+                for column, declared, nullable, _, _, extra in rows
             ]
             keys = [(row[2], row[4]) for row in self.execute(f"SHOW INDEX FROM {table}") if row[1] == "0"]
-            return Target(schema, target.name, columns, group_keys(keys))
+            return Target(schema, target.name, columns, group_keys(keys), filled=filled)
         return target
 
     def lock(self, table: Target) -> None:
@@ -343,6 +345,9 @@ class Mysql(Database):
     def update_from(self, table: str, stage: str, names: list[str], match: str) -> None:
         assignments = ", ".join(f"t.{name} = s.{name}" for name in names)
         self.execute(f"UPDATE {stage} AS s STRAIGHT_JOIN {table} AS t ON {match} SET {assignments}")
+
+    def spell_difference(self, one: str, other: str) -> str:
+        return f"NOT (CAST({one} AS BINARY) <=> CAST({other} AS BINARY))"
 
     def load(self, table: str, names: list[str], batches: Iterable[pa.RecordBatch]) -> None:
         start = self.escape_percent(f"INSERT INTO {table} ({', '.join(names)})")

@@ -42,7 +42,8 @@ SETTINGS = (
 )
 COLUMNS = """
     SELECT attname, format_type(atttypid, atttypmod), coalesce(nullif(typbasetype, 0), atttypid),
-        greatest(typtypmod, atttypmod), attnotnull AND NOT relhastriggers
+        greatest(typtypmod, atttypmod), attnotnull AND NOT relhastriggers,
+        atthasdef OR attidentity <> '' OR typdefault IS NOT NULL
     FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid JOIN pg_class ON pg_class.oid = attrelid
     WHERE attrelid = %s AND attnum > 0 AND NOT attisdropped ORDER BY attnum"""
 UNIQUE_KEYS = """
@@ -216,11 +217,13 @@ class Postgresql(Database):
         for schema in schemas:
             for table in _spellings(name.table):
                 for table_id, found_schema, found, needs_insert in self.execute(TABLE, table, schema):
-                    columns = [types.target_column(*row) for row in self.execute(COLUMNS, table_id)]
+                    rows = self.execute(COLUMNS, table_id)
+                    columns = [types.target_column(*row[:-1]) for row in rows]
+                    filled = frozenset(row[0] for row in rows if row[-1])
                     if found == RECEIPTS_TABLE:
                         self._receipts = f"{self.quote(found_schema)}.{found}"
                     keys = group_keys(self.execute(UNIQUE_KEYS, table_id))
-                    return Target(found_schema, found, columns, keys, bool(needs_insert))
+                    return Target(found_schema, found, columns, keys, bool(needs_insert), filled)
         for schema in schemas:
             exists = "SELECT nspname FROM pg_namespace WHERE nspname::text = coalesce(%s, current_schema())"
             for (found_schema,) in self.execute(exists, schema):

@@ -40,7 +40,8 @@ class Receipt:
         self._work = Work(ctx, target.name)
         self.id = self._work.id
         self._versions: dict[str, int] = {}
-        self._table = database.escape_percent(database.quote_table(_ensure_table(database, target.schema)))
+        self.table = database.quote_table(_ensure_table(database, target.schema))
+        self._table = database.escape_percent(self.table)
 
     def find(self) -> Earlier | None:
         work = self._work
@@ -53,7 +54,7 @@ class Receipt:
             if receipt_id in work.lasting_ids:
                 return Earlier(True, content, int(count), run_id, is_forgotten=True)
             # After a list has shifted, the id of a position leads to the receipt of another item.
-            if operator in (work.label, self._ctx.operator_id):
+            if operator in (work.label, work.former_operator, self._ctx.operator_id):
                 return Earlier(work.is_before_rerun(receipt_id, int(version)), content, int(count), run_id)
         return None
 
@@ -69,10 +70,13 @@ class Receipt:
         versions = {work.own_id: work.run_version, self.id: work.choose_version(self._versions.get(self.id, 0))}
         versions |= dict.fromkeys(work.lasting_ids, work.run_version)
         for receipt_id, version in versions.items():
-            values = (receipt_id, self._ctx.run_id, work.label, version, content, rows)
-            marks = ", ".join([self._database.placeholder] * len(values))
-            columns = "id, run_id, operator_id, run_version, content, row_count"
-            self._database.execute(f"INSERT INTO {self._table} ({columns}) VALUES ({marks})", *values)
+            self.insert_row(receipt_id, version, content, rows)
+
+    def insert_row(self, row_id: str, version: int, content: str, rows: int) -> None:
+        values = (row_id, self._ctx.run_id, self._work.label, version, content, rows)
+        marks = ", ".join([self._database.placeholder] * len(values))
+        columns = "id, run_id, operator_id, run_version, content, row_count"
+        self._database.execute(f"INSERT INTO {self._table} ({columns}) VALUES ({marks})", *values)
 
     def _delete(self, receipt_id: str) -> None:
         self._database.execute(f"DELETE FROM {self._table} WHERE id = {self._database.placeholder}", receipt_id)

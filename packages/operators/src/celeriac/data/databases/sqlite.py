@@ -22,6 +22,8 @@ from .target import TableName, Target, TargetColumn, group_keys
 STEPS_BETWEEN_SIGNALS = 100_000
 LOCK_POLL_MS = 200
 TRANSIENT_ERRORS = ("SQLITE_BUSY", "SQLITE_LOCKED", "SQLITE_IOERR", "SQLITE_FULL", "SQLITE_PROTOCOL")
+FILLED_COLUMNS = """
+    SELECT name FROM pragma_table_info(?, ?) WHERE upper(dflt_value) <> 'NULL' OR (pk AND type LIKE 'integer')"""
 UNIQUE_KEYS = """
     SELECT list.name, info.name FROM pragma_index_list(?1, ?2) AS list, pragma_index_info(list.name, ?2) AS info
     WHERE list."unique" AND NOT list.partial
@@ -141,7 +143,9 @@ class Sqlite(Database):
         place = (name.table.text, name.schema.text if name.schema else "main")
         sql = """SELECT name, type, "notnull" AND NOT (pk AND type LIKE 'integer') FROM pragma_table_info(?, ?)"""
         columns = [types.target_column(*row) for row in self._execute_when_free(sql, *place)]
-        return Target(place[1], place[0], columns, group_keys(self._execute_when_free(UNIQUE_KEYS, *place)))
+        filled = frozenset(name for (name,) in self._execute_when_free(FILLED_COLUMNS, *place))
+        keys = group_keys(self._execute_when_free(UNIQUE_KEYS, *place))
+        return Target(place[1], place[0], columns, keys, filled=filled)
 
     def lock(self, table: Target) -> None:
         self._execute_when_free("BEGIN IMMEDIATE")
@@ -168,6 +172,15 @@ class Sqlite(Database):
     def create_stage(self, table: Target, select: str) -> str:
         self.execute(f"CREATE TEMPORARY TABLE celeriac_stage AS {select}")
         return "temp.celeriac_stage"
+
+    def spell_difference(self, one: str, other: str) -> str:
+        return f"{one} IS NOT {other} COLLATE BINARY"
+
+    def spell_sort_key(self, cell: str, column: TargetColumn) -> str:
+        """Times and long decimals are stored as text, which decides only between values that round alike."""
+        if column.type is not None and pa.types.is_timestamp(column.type):
+            return f"(ifnull(julianday({cell}), 0), replace({cell}, 'T', ' '))"
+        return f"(CAST({cell} AS REAL), {cell})" if column.declared.upper().startswith("DECIMAL_TEXT") else cell
 
     def load(self, table: str, names: list[str], batches: Iterable[pa.RecordBatch]) -> None:
         sql = f"INSERT INTO {table} ({', '.join(names)}) VALUES ({', '.join('?' * len(names))})"

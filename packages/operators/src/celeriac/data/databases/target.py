@@ -41,13 +41,17 @@ class TargetColumn:
 
 @dataclass(frozen=True)
 class Target:
-    """A table that does not exist has no columns. `needs_insert` means that it refuses the bulk load."""
+    """A table that does not exist has no columns. `needs_insert` means that it refuses the bulk load.
+
+    `filled` names the columns that the database fills itself: with a default, a counter or an expression.
+    """
 
     schema: str
     name: str
     columns: list[TargetColumn] = field(default_factory=list)
     unique_keys: list[set[str]] = field(default_factory=list)
     needs_insert: bool = False
+    filled: frozenset[str] = frozenset()
 
     def __str__(self) -> str:
         return f'table "{self.name}"'
@@ -66,6 +70,12 @@ class Target:
                 raise InvalidInput(f'"{matched[column]}" and "{name}" both mean the same column of {self}', column=name)
             matched[column] = name
         return list(matched)
+
+    def describe_missing(self, written: list[TargetColumn]) -> str | None:
+        """Names the columns that neither the input nor the database fills."""
+        missing = [f'"{each.name}"' for each in self.columns if each not in written and each.name not in self.filled]
+        names = ", ".join(missing[:10]) + (f" and {len(missing) - 10} more" if missing[10:] else "")
+        return f"the input lacks the column{'s' if missing[1:] else ''} {names} of {self}" if missing else None
 
 
 def parse_table_name(text: str) -> TableName:

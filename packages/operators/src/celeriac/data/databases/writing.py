@@ -23,6 +23,7 @@ from .json_cells import read_exact_cells, spell_nested
 from .receipts import Earlier, Receipt
 from .statement import Statement
 from .target import TableName, Target, TargetColumn
+from .write_order import Extent, WriteOrder, hash_condition
 
 BATCH_BYTES = 2**20
 MOST_BATCH_ROWS = 16_384
@@ -34,10 +35,14 @@ class TableWrite:
         self._source: TableArtifact = ctx.table(0)
         self._names: list[str] = self._source.schema.names
         self._keys: list[str] = ctx.params["keys"] or []
+        self._newer_by: str | None = ctx.params.get("newer_by")
         self._content: str = self._source.sidecar.get("data_hash", self._source.uri)
         # pandas makes a frame without columns of an empty list of records.
         if self._names:
             require(self._source.schema.empty_table(), self._keys, "key column")
+            require(self._source.schema.empty_table(), [self._newer_by] if self._newer_by else [], "newer_by column")
+        if self._newer_by in self._keys:
+            raise ctx.invalid("newer_by", "is a key, so it is the same in both rows; name a column such as updated_at")
 
     def run(self) -> None:
         database = self._database
@@ -47,9 +52,11 @@ class TableWrite:
             self._ctx.progress(0, 0, f"waiting for other writes to {target}")
             database.lock(target)
             target = database.resolve(self._name)
-            earlier = receipt.find()
+            earlier, order = receipt.find(), WriteOrder(self._ctx, database, target, receipt)
             # If the table was dropped, the rows that the receipt stands for are gone.
             if earlier is not None and target.columns and self._is_done(earlier, target):
+                order.repeat_warning()
+                self._warn_of_missing(target)
                 return
             if not target.columns and not self._names:
                 self._ctx.warn("sql_nothing_written", f"{target} is not created, because the input has no columns")
@@ -61,7 +68,7 @@ class TableWrite:
                     created.enter_context(database.creating(target, self._define_columns(), has_key=bool(self._keys)))
                     print(f"creating {target}")
                     target = database.resolve(self._name)
-                self._write_rows(target, target.match(self._names))
+                self._write_rows(target, target.match(self._names), order)
                 receipt.insert(self._content, self._source.rows)
             database.commit()
 
@@ -90,31 +97,57 @@ class TableWrite:
             definitions.append(f"PRIMARY KEY ({', '.join(map(quote, self._keys))})")
         return ", ".join(definitions)
 
-    def _write_rows(self, target: Target, columns: list[TargetColumn]) -> None:
-        database = self._database
-        table, names = database.quote_table(target), [database.quote(column.name) for column in columns]
+    def _warn_of_missing(self, target: Target) -> None:
+        names = {name.casefold() for name in self._names}
+        problem = target.describe_missing([each for each in target.columns if each.name.casefold() in names])
+        if problem and self._source.rows and self._ctx.params.get("missing_columns") != "ignore":
+            stale = ", and updated rows keep their old values" if self._keys else ""
+            advice = "check the source, or set missing_columns to fail or ignore"
+            self._ctx.warn("sql_columns_missing", f"{problem}, so new rows get null{stale}; {advice}")
+
+    def _write_rows(self, target: Target, columns: list[TargetColumn], order: WriteOrder) -> None:
+        problem = target.describe_missing(columns)
+        if problem and self._source.rows and self._ctx.params.get("missing_columns") == "fail":
+            raise InvalidInput(f"{problem}; check the source, or set missing_columns: ignore")
+        self._warn_of_missing(target)
         for field, column in zip(self._source.schema, columns, strict=True):
             if field.type == pa.float64() and column.type == pa.float32():
                 change = f'column "{column.name}" of {target} is {column.declared}, which keeps about 7 digits'
                 self._ctx.warn("sql_value_changed", f"{change}; make it DOUBLE PRECISION to keep all")
         if self._ctx.params["mode"] == "replace":
-            self._delete_rows(target)
-        if not columns:
-            return
-        if self._ctx.params["mode"] == "upsert":
-            self._upsert(target, columns)
-        elif target.needs_insert:
+            self._replace(target, columns, order)
+        elif columns and self._ctx.params["mode"] == "upsert":
+            self._upsert(target, columns, order)
+        elif columns:
+            self._append(target, columns)
+            order.record({} if self._source.rows else None, None)
+
+    def _append(self, target: Target, columns: list[TargetColumn]) -> None:
+        table, names = self._database.quote_table(target), [self._database.quote(column.name) for column in columns]
+        if target.needs_insert:
             self._insert(table, names, f"FROM {self._fill_stage(target, columns)}")
         else:
-            database.load(table, names, self._read_batches(target, columns))
-        if self._where is not None:
-            with database.explaining(self._where):
-                inside = int(database.execute_where(f"SELECT COUNT(*) FROM {table}", self._where)[0][0])
+            self._database.load(table, names, self._read_batches(target, columns))
+
+    def _replace(self, target: Target, columns: list[TargetColumn], order: WriteOrder) -> None:
+        database, where, table = self._database, self._where, self._database.quote_table(target)
+        words = {word.strip('"`[]') for word in where.words} if where else set()
+        tested = [column for column in target.columns if column.name.lower() in words]
+        old: Extent | None = order.measure(table, tested, where) if where and order.later else {}
+        new: Extent | None = {} if self._source.rows else None
+        deleted = self._delete_rows(target)
+        if columns:
+            self._append(target, columns)
+        if columns and where is not None:
+            with database.explaining(where):
+                inside = int(database.execute_where(f"SELECT COUNT(*) FROM {table}", where)[0][0])
             if inside < self._source.rows:
                 outside = f"{self._source.rows - inside} of the {self._source.rows} new rows"
                 raise InvalidInput(f"where: {outside} do not meet it, so the next run would not replace them")
+            new = order.measure(table, tested, where)
+        order.record(new, old if deleted else None, hash_condition(where))
 
-    def _delete_rows(self, target: Target) -> None:
+    def _delete_rows(self, target: Target) -> int:
         # TRUNCATE would commit in MySQL, and block readers in PostgreSQL.
         database, delete = self._database, f"DELETE FROM {self._database.quote_table(target)}"
         if self._where is None:
@@ -127,6 +160,7 @@ class TableWrite:
         print(f"replacing {deleted} rows of {target} with {self._source.rows}")
         if deleted and not self._source.rows:
             self._ctx.warn("sql_rows_deleted", f"deleted {deleted} rows of {target} and wrote none: the input is empty")
+        return deleted
 
     def _fill_stage(self, target: Target, columns: list[TargetColumn]) -> str:
         database = self._database
@@ -141,7 +175,7 @@ class TableWrite:
             f"INSERT INTO {table} ({listed}){self._database.insert_options} SELECT {listed} {source}"
         )
 
-    def _upsert(self, target: Target, columns: list[TargetColumn]) -> None:
+    def _upsert(self, target: Target, columns: list[TargetColumn], order: WriteOrder) -> None:
         """Updates, then inserts. MySQL's own upsert would match on any unique index, not only on the keys."""
         database, quote = self._database, self._database.quote
         key_names = [columns[self._names.index(key)].name for key in self._keys]
@@ -161,12 +195,31 @@ class TableWrite:
         if respelt := database.find_respelt_key(table, stage, texts, match):
             change = f"the collation of {target} takes the key {respelt[0]!r} for {respelt[1]!r}, whose row is updated"
             self._ctx.warn("sql_keys_merged", f"{change}; to keep them apart, use a binary collation without padding")
+        extent, is_changing = order.measure(stage, [each for each in columns if each.name in key_names]), False
         if others := [name for name in names if name not in keys]:
-            database.update_from(table, stage, others, match)
+            updated, unproven = self._compare_ages(columns, match)
+            if order.later:
+                differs = " OR ".join(database.spell_difference(f"t.{name}", f"s.{name}") for name in others)
+                pairs = f"{stage} AS s JOIN {table} AS t ON {unproven}"
+                is_changing = bool(database.execute(f"SELECT 1 FROM {pairs} WHERE {differs} LIMIT 1"))
+            database.update_from(table, stage, others, updated)
+        order.record(extent, extent if is_changing else None)
         new_rows = f"FROM {stage} AS s WHERE NOT EXISTS (SELECT 1 FROM {table} AS t WHERE {match})"
         # MySQL refuses even an empty INSERT that lacks a required column.
         if database.execute(f"SELECT 1 {new_rows} LIMIT 1"):
             self._insert(table, names, new_rows)
+
+    def _compare_ages(self, columns: list[TargetColumn], match: str) -> tuple[str, str]:
+        """Conditions for the rows to update, and for those among them whose input is not known to be newer."""
+        if self._newer_by is None:
+            return match, match
+        column = columns[self._names.index(self._newer_by)]
+        name = self._database.quote(column.name)
+        old, new = (self._database.spell_sort_key(f"{side}.{name}", column) for side in "ts")
+        return (
+            f"{match} AND (t.{name} IS NULL OR {new} >= {old})",
+            f"{match} AND (t.{name} IS NULL AND s.{name} IS NULL OR {new} = {old})",
+        )
 
     def _read_batches(self, target: Target, columns: list[TargetColumn]) -> Iterator[pa.RecordBatch]:
         done, total, exact = 0, self._source.rows, read_exact_cells(self._source)

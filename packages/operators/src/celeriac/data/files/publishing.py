@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator
 
+from ...context import Context
 from ...errors import InvalidInput, OperatorError
 from ...storage import uris
 from ..permissions import PRIVATE_SUFFIX
@@ -18,7 +19,7 @@ from .receipts import Receipt, hash_files, list_files
 
 
 @contextlib.contextmanager
-def publish(target: str, attempt: str) -> Iterator[str]:
+def publish(target: str, attempt: str, ctx: Context | None = None) -> Iterator[str]:
     """Gives the URI of a draft to write. The draft replaces `target` when the block ends without an error."""
     path = uris.to_path(target)
     private = uris.from_path(path.with_name(f".{path.name}{PRIVATE_SUFFIX}"))
@@ -36,6 +37,7 @@ def publish(target: str, attempt: str) -> Iterator[str]:
             present = list_files(target)
             old = hash_files(present)
             receipt.require_replaceable(old, new, str(path))
+            receipt = receipt.check_order(ctx, old, new, str(path)) if ctx else receipt
             file_system.put(receipt_uri, receipt.extend(attempt, old | new).encode())
             if list_files(target) != present:
                 raise OperatorError(f"another program is changing {path}, so nothing was replaced")

@@ -6,9 +6,12 @@ import contextlib
 import hashlib
 import json
 from collections.abc import Sequence
+from datetime import datetime
 from typing import NamedTuple
 
+from ...context import Context
 from ...errors import InvalidInput
+from ..work import describe_overwrite
 from . import file_system
 from .file_system import Entry
 
@@ -21,6 +24,8 @@ class Receipt(NamedTuple):
     attempts: Sequence[str] = ()
     files: Sequence[str] = ()
     latest: Sequence[str] = ()
+    # The greatest due time that has written here, and a hash of its files.
+    newest: Sequence[str] = ()
 
     @classmethod
     def load(cls, uri: str) -> Receipt:
@@ -33,7 +38,20 @@ class Receipt(NamedTuple):
         return json.dumps(self._asdict()).encode()
 
     def extend(self, attempt: str, files: set[str]) -> Receipt:
-        return Receipt([*dict.fromkeys([*self.attempts, attempt])][-REMEMBERED_ATTEMPTS:], sorted(files))
+        return Receipt(
+            [*dict.fromkeys([*self.attempts, attempt])][-REMEMBERED_ATTEMPTS:], sorted(files), newest=self.newest
+        )
+
+    def check_order(self, ctx: Context, old: set[str], new: set[str], place: str) -> Receipt:
+        """Notes the run's due time, or warns if a later one has written other content."""
+        if ctx.due_at is None:
+            return self
+        content = hashlib.sha256(json.dumps(sorted(new)).encode()).hexdigest()
+        if not old or not self.newest or datetime.fromisoformat(self.newest[0]) <= ctx.due_at:
+            return self._replace(newest=[ctx.due_at.isoformat(), content])
+        if content != self.newest[1]:
+            ctx.warn("newer_data_overwritten", describe_overwrite(ctx, place, self.newest[0], self.newest[0]))
+        return self
 
     def is_superseded(self, attempt: str, place: str) -> bool:
         if is_earlier := attempt in self.attempts[:-1]:

@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import unquote
 
+from ...context import Context
 from ...errors import OperatorError
 from ...storage import storage, uris
 from ..permissions import PRIVATE_SUFFIX
@@ -22,12 +23,12 @@ from .receipts import Receipt, hash_files, list_files
 
 
 @contextlib.contextmanager
-def upload(target: str, attempt: str) -> Iterator[str]:
+def upload(target: str, attempt: str, ctx: Context | None = None) -> Iterator[str]:
     """Gives the URI of a local draft to write. It replaces `target` when the block ends without an error."""
     with tempfile.TemporaryDirectory(prefix="celeriac-draft-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as folder:
         draft = uris.from_path(Path(folder).absolute() / "new")
         yield draft
-        _Upload(draft, target).run(attempt)
+        _Upload(draft, target).run(attempt, ctx)
 
 
 class _Upload:
@@ -37,7 +38,7 @@ class _Upload:
         self._new = hash_files(list_files(draft))
         self._checked: buckets.Facts | None = None
 
-    def run(self, attempt: str) -> None:
+    def run(self, attempt: str, ctx: Context | None) -> None:
         while True:
             seen = buckets.stat(self._receipt_uri)
             receipt = Receipt.load(self._receipt_uri)
@@ -52,6 +53,7 @@ class _Upload:
             if buckets.stat(self._receipt_uri) != seen:
                 continue  # The files may be those of a writer that the loaded receipt does not know.
             receipt.require_replaceable(old, self._new, self._place)
+            receipt = receipt.check_order(ctx, old, self._new, self._place) if ctx else receipt
             # An upload of the previous writer may still be under way, so its files stay replaceable.
             claim = receipt.extend(attempt, old | self._new | set(receipt.latest))._replace(latest=sorted(self._new))
             if buckets.swap(self._receipt_uri, claim.encode(), seen.etag if seen else None):

@@ -57,6 +57,9 @@ class CatalogTable:
     def find(self, write_id: str) -> Receipt | None:
         return self._open().find(write_id) if self._log or self.exists() else None
 
+    def mark(self, receipt: Receipt) -> None:
+        self._open().store_receipt(receipt)
+
     def clean(self, receipt: Receipt) -> None:
         for row in self._spark.sql(f"SHOW TABLES IN {self._database} LIKE '{receipt.stage_prefix}*'").collect():
             if receipt.supersedes(row.tableName):

@@ -82,6 +82,10 @@ class FolderLog:
                 self._catch_up()  # No attempt may follow, and the rest takes only moments.
                 raise
 
+    def store_receipt(self, receipt: Receipt) -> None:
+        key = f"{self._private}/receipts/{receipt.id}/{receipt.version:010}.json"
+        self._store.put(key, json.dumps(receipt._asdict()).encode())
+
     def discard(self, stage: str) -> None:
         """Deletes a stage of this execution. If the log names it, that write is finished first."""
         self._catch_up()
@@ -137,11 +141,8 @@ class FolderLog:
                 self._store.flush(f"{self._folder}/{parent}")
         self._on_changed(change)
         self._mark_complete()
-        content = receipt._asdict()
-        self._store.put(
-            f"{self._private}/receipts/{receipt.id}/{receipt.version:010}.json", json.dumps(content).encode()
-        )
-        self._store.put(key, json.dumps({"receipt": content}).encode())
+        self.store_receipt(receipt)
+        self._store.put(key, json.dumps({"receipt": receipt._asdict()}).encode())
         self._store.delete_prefix(f"{self._private}/stages/{change.stage}")
 
     def _mark_complete(self) -> None:

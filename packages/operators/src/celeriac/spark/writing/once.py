@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
 import secrets
 from typing import NamedTuple, Protocol
 
 from ...context import Context
-from ...data.work import WRITE_AGAIN, Work
+from ...data.work import WRITE_AGAIN, Work, describe_overwrite
 from ...errors import InvalidInput
 
 
@@ -44,6 +45,9 @@ class Target(Protocol):
     def write(self, receipt: Receipt) -> None:
         """Commits the rows, unless a receipt of this id and at least this version is committed first."""
 
+    def mark(self, receipt: Receipt) -> None:
+        """Stores a receipt without rows. Of those with one id, `find` returns the greatest version."""
+
     def clean(self, receipt: Receipt) -> None:
         """Deletes the stages that the receipt supersedes."""
 
@@ -65,10 +69,23 @@ def write_once(ctx: Context, target: Target) -> None:
             found = target.find(own.id)
             if found is None or found.version < own.version:
                 raise
+    _check_order(ctx, target)
     try:
         target.clean(own)
     except Exception as problem:
         ctx.warn("stage_left", f"the rows are written, but {own.stage_prefix}* could not be deleted: {problem}")
+
+
+def _check_order(ctx: Context, target: Target) -> None:
+    """Notes the greatest due time that has written the target, and warns when an older one has replaced it."""
+    if ctx.due_at is None:
+        return
+    mark_id = hashlib.sha256(f"newest {target.name}".encode()).hexdigest()
+    newest, due_s = target.find(mark_id), int(ctx.due_at.timestamp())
+    if newest is None or newest.version < due_s:
+        target.mark(Receipt(mark_id, due_s, ctx.due_at.isoformat(), 0))
+    elif newest.version > due_s and ctx.params["mode"] == "replace":
+        ctx.warn("newer_data_overwritten", describe_overwrite(ctx, target.name, newest.content, newest.content))
 
 
 def _create_receipt(ctx: Context, work: Work, earlier: Receipt | None) -> Receipt:

@@ -41,6 +41,9 @@ class ParquetFolder:
     def exists(self) -> bool:
         return bool(self._log.list_data())
 
+    def mark(self, receipt: Receipt) -> None:
+        self._log.store_receipt(receipt)
+
     def clean(self, receipt: Receipt) -> None:
         self._log.clean(receipt)
 

@@ -70,6 +70,9 @@ class PostgresqlTable:
         found = self._query(f"SELECT run_version, content, row_count FROM {self._receipts} WHERE id = '{write_id}'")
         return Receipt(write_id, *found[0]) if found else None
 
+    def mark(self, receipt: Receipt) -> None:
+        self._execute(_lock(self._table), "; ".join(self._plan_receipt(receipt)) + " ON CONFLICT DO NOTHING")
+
     def clean(self, receipt: Receipt) -> None:
         place = f"schemaname = {_literal(self._schema)} AND tablename LIKE '{receipt.stage_prefix}%'"
         found = self._query(f"SELECT tablename::text FROM pg_tables WHERE {place}")
@@ -84,6 +87,8 @@ class PostgresqlTable:
         fields, stage = frame.schema.fields, self._qualify(receipt.name_stage())
         own = [TargetColumn(field.name, _declare(field), None, False) for field in fields]
         columns = Target(self._schema, self.name, present).match(self._frame.columns) if present else own
+        if receipt.rows and len(columns) < len(present):
+            self._warn_of_missing(present, columns)
         statements = self._plan_transaction(receipt, stage, own, columns, is_new=not present)
         staged = ", ".join(f"c{index} {each.declared}" for index, each in enumerate(own))
         try:
@@ -115,21 +120,35 @@ class PostgresqlTable:
                 columns[key] = name_partitions(frame, key, [value for (value,) in found], self.name).alias(key)
         return frame.select(*columns.values())
 
+    def _plan_receipt(self, receipt: Receipt) -> list[str]:
+        recorded = [_literal(text) for text in (receipt.id, self._ctx.run_id, self._ctx.operator_id, receipt.content)]
+        return [
+            f"DELETE FROM {self._receipts} WHERE id = '{receipt.id}' AND run_version < {receipt.version}",
+            f"INSERT INTO {self._receipts} (id, run_id, operator_id, content, run_version, row_count) "
+            f"VALUES ({', '.join(recorded)}, {receipt.version}, {receipt.rows})",
+        ]
+
+    def _warn_of_missing(self, present: list[TargetColumn], written: list[TargetColumn]) -> None:
+        found = self._query(
+            f"SELECT attname::text FROM pg_attribute WHERE attrelid = to_regclass({_literal(self._table)}) "
+            "AND (atthasdef OR attidentity <> '')"
+        )
+        target = Target(self._schema, self.name, present, filled=frozenset(name for (name,) in found))
+        if problem := target.describe_missing(written):
+            self._ctx.warn("sql_columns_missing", f"{problem}, so new rows get null; check the source")
+
     def _plan_transaction(
         self, receipt: Receipt, stage: str, own: list[TargetColumn], columns: list[TargetColumn], *, is_new: bool
     ) -> list[str]:
         ctx, mode, table = self._ctx, self._ctx.params["mode"], self._table
         names = [_quote(each.name) for each in columns]
         values = [_convert(f"staged.c{index}", each) for index, each in enumerate(columns)]
-        recorded = [_literal(text) for text in (receipt.id, ctx.run_id, ctx.operator_id, receipt.content)]
         miscount = f"Spark staged another number of rows than {receipt.rows}, as when it repeats a task"
         check = f"IF (SELECT count(*) FROM {stage}) <> {receipt.rows} THEN RAISE '{miscount}'; END IF;"
         statements = [
             _lock(table),
-            f"DELETE FROM {self._receipts} WHERE id = '{receipt.id}' AND run_version < {receipt.version}",
             # The primary key fails the transaction of every execution but the first.
-            f"INSERT INTO {self._receipts} (id, run_id, operator_id, content, run_version, row_count) "
-            f"VALUES ({', '.join(recorded)}, {receipt.version}, {receipt.rows})",
+            *self._plan_receipt(receipt),
             f"LOCK TABLE {stage}",
             f"DO {_literal(f'BEGIN {check} END')}",
         ]
