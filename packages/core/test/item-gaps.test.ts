@@ -151,3 +151,29 @@ test('unless_failed runs after skips alone, where none_failed is skipped', () =>
   expect(decideTrigger('unless_failed', ['skipped', 'running'])).toBe('wait')
   expect(decideTrigger('unless_failed', ['failed', 'running'])).toBe('upstream_failed')
 })
+
+const chained = overList(1, 'shop')
+
+test.for([
+  ['follows it by index', chained, ['succeeded', 'ready', 'succeeded']],
+  ['also reads the whole list', { ...chained, ...wholeList }, ['ready', 'ready', 'ready']],
+  [
+    'also reads the whole table',
+    { ...chained, inputs: [{ port: 0, from: 1, fromPort: 0 }] },
+    ['ready', 'ready', 'ready'],
+  ],
+] as const)('the rerun of an item repeats what it affects in a for_each that %s', ([, next, states]) => {
+  const harness = endSecond(aChain(next), (each) => exportShop(each, 1))
+  for (const index of [0, 1, 2]) harness.succeed(`next.${index}`)
+  harness.rerun('export.1')
+  exportShop(harness, 1)
+  expect(itemsOf(harness, 2).map(([, state]) => state)).toEqual(states)
+})
+
+test('the rerun of an item that was allowed to fail fills only its gap downstream', () => {
+  const harness = endSecond(aChain(chained, { allowsItemFailure: true }), fail)
+  for (const index of [0, 2]) harness.succeed(`next.${index}`)
+  harness.rerun('export.1')
+  exportShop(harness, 1)
+  expect(itemsOf(harness, 2).map(String)).toEqual(['a,succeeded', 'b,ready', 'c,succeeded'])
+})

@@ -94,6 +94,8 @@ export function canResumeChild(draft: RunDraft, ordinal: number, outdated: Reado
     each === whole.guard ? draft.operator(each).upstream : each,
   )
   return (
-    !outdated.has(whole.ordinal) && sources.every((each) => (draft.task(each).finishedAt ?? 0) <= wait.since)
+    !outdated.has(whole.ordinal) &&
+    !outdated.has(ordinal) &&
+    sources.every((each) => (draft.task(each).finishedAt ?? 0) <= wait.since)
   )
 }

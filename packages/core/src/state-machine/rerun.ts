@@ -1,6 +1,7 @@
 /** The two requests that take operators out of a final state: rerun and skip. */
 import { canResumeChild } from './child-calls.ts'
 import type { EngineEvent, SkipEvent } from './engine-event.ts'
+import { listChained } from './item-chains.ts'
 import type { OperatorTask, Run } from '../runs/run.ts'
 import type { RunDraft } from './run-draft.ts'
 import { decideTask } from './settle.ts'
@@ -13,7 +14,8 @@ import { isFinally } from '../plans/upstream.ts'
  * Resets operators to `pending` and starts the run again. 'failed' takes every operator that did not succeed (and
  * what hangs on it); an ordinal takes that operator and, unless `only`, all that is downstream of it. Operators
  * outside the set keep their results, and their artifacts are the inputs of those that run again. So do the other items
- * of a `for_each`, unless it is named or something upstream of it runs again. A setup that a cleanup has undone is repeated.
+ * of a `for_each`, unless it is named or something upstream of it runs again. The rerun of an item repeats only its
+ * counterparts in the operators that are chained to it. A setup that a cleanup has undone is repeated.
  */
 export function onRerunRequested(
   draft: RunDraft,
@@ -59,6 +61,15 @@ export function onRerunRequested(
     chosen.add(ordinal).add(draft.operator(ordinal).guard ?? ordinal)
     outdated.add(ordinal)
   }
+  const item = from === 'failed' ? undefined : draft.task(from).item
+  if (item !== undefined && undone.length === 0)
+    for (const chained of listChained(draft, item.of, chosen)) {
+      outdated.delete(chained)
+      for (const [index, ordinal] of draft.fanOut(chained).ordinals.entries()) {
+        if (index === item.index) outdated.add(ordinal)
+        if (index === item.index || isUnsuccessful(draft.task(ordinal))) chosen.add(ordinal)
+      }
+    }
   // mutation point: rerun-keeps-outdated-items
   for (const ordinal of outdated) if (chosen.has(ordinal)) chooseItems(draft, ordinal, chosen)
   draft.restartRun(isQueued)
