@@ -4,6 +4,7 @@ import type { Io } from '../io.ts'
 import { durationText, localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
 import { stateColumn, stateSign, stateStyle } from './state-style.ts'
+import { describeLaterWrites } from './plan-table.ts'
 import { renderTable } from './table.ts'
 
 type Run = DagGridView['items'][number]
@@ -108,5 +109,8 @@ export function runChangeLines({ items, dry_run: isPlan }: ChangedRunsView, io: 
     (outcome) => `${items.filter((item) => item.outcome === outcome).length} ${outcome}`,
   )
   const notes = isPlan && items.some(({ outcome }) => outcome === 'replaced') ? [aboutReplacements] : []
-  return [table, ...notes, `${isPlan ? 'plan (nothing was changed): ' : ''}${counts.join(', ')}`]
+  const warnings = items.flatMap(({ at, effects = [] }) =>
+    describeLaterWrites(effects).map((each) => oneLine(`warning: for ${at}, ${each}`)),
+  )
+  return [table, ...warnings, ...notes, `${isPlan ? 'plan (nothing was changed): ' : ''}${counts.join(', ')}`]
 }

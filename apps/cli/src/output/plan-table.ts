@@ -23,7 +23,11 @@ export function planTable(
   if (reuse !== null) lines.push(`outputs are reused from run ${reuse}`)
   for (const name of context === null ? [] : ['due_at', 'parameters'])
     lines.push(`${name}: ${JSON.stringify(context?.[name])}`)
-  for (const line of [...datasets.map(describeDataset), ...effects.map(describeEffect)])
+  for (const line of [
+    ...datasets.map(describeDataset),
+    ...effects.map(describeEffect),
+    ...describeLaterWrites(effects).map((each) => `warning: ${each}`),
+  ])
     lines.push(oneLine(line))
   return lines.join('\n')
 }
@@ -63,3 +67,10 @@ function describeEffect(effect: PlannedEffectView): string {
   if (deployment.is_served === null) return `${line} (may be served)`
   return `${line} (${deployment.is_served ? 'served' : 'the champion stays'})`
 }
+
+export const describeLaterWrites = (effects: readonly PlannedEffectView[]): string[] =>
+  effects.flatMap(({ operator_id: id, target, later_write: later }) =>
+    later === undefined
+      ? []
+      : `${id} may overwrite newer data: run ${later.run_id}, due ${later.due_at}, has written the same target (${target})`,
+  )

@@ -7,7 +7,7 @@ import { Installation, patience } from './installation.ts'
 const site = new Installation()
 beforeAll(async () => {
   await site.start()
-  await site.startWorker('connected', [], { api: 'http' })
+  await site.startWorker('connected', [], { api: 'http', db: 'sqlite' })
 })
 afterAll(() => site.stop())
 
@@ -193,12 +193,67 @@ test('a parent shows that the child of one of its items wrote nothing', async ()
   expect((await site.waitFor(await start('quiets'), 'succeeded')).operators[0].warnings).toEqual(warnings)
 })
 
-test('a replacement is refused if an operator that may have written has another id', async () => {
-  await register('appends', { first: step })
-  await register('renamed', { load: { run: 'appends' } })
+const insert = (value: string) => ({
+  algo_name: 'execute_sql',
+  params: { connection: 'db', sql: `INSERT INTO t VALUES (${value})` },
+})
+
+test('a writer keeps its receipts when it moves, also between two replacements of one run', async () => {
+  await register('appends', { first: insert('1') })
+  await register('renamed', { load: { run: 'appends', for_each: ['a'] } })
   const { id } = await site.waitFor(await start('renamed'), 'succeeded')
-  await register('renamed', { save: { run: 'appends' } })
-  await expect(start('renamed', { replaces: id })).rejects.toThrow('load, which is now called save')
+  for (const added of ['more', 'other']) {
+    await register('renamed', { [added]: insert('2'), save: { ...insert('1'), for_each: ['b', 'a'] } })
+    const run = await site.waitFor(await start('renamed', { replaces: id }), 'succeeded')
+    const names = [added, 'save.1'].map((each) => site.attempts(run.id, each)[0]?.work?.operator)
+    expect(names).toEqual(['more', 'load["a"]/first'])
+  }
+  await register('renamed', { one: insert('2'), two: insert('1') })
+  await expect(site.call('POST', 'dags/renamed/run-plans', { replaces: id })).rejects.toThrow(
+    'same rows again',
+  )
+})
+
+test('the rerun of an item is refused if what came of it has been appended', async () => {
+  site.scripts.set('pull.0', () => ({
+    status: 'succeeded',
+    result: { outputs: {}, metrics: { n: 1 }, compat: [] },
+  }))
+  await register('chain', {
+    pull: { ...step, for_each: ['a'] },
+    add: { ...insert('${{ item }}'), for_each: '${{ operators.pull.n }}' },
+  })
+  const { id } = await site.waitFor(await start('chain'), 'succeeded')
+  await expect(site.call('POST', `runs/${id}/rerun`, { from: 'pull.0' })).rejects.toThrow(
+    'would repeat add.0',
+  )
+  await site.call('POST', `runs/${id}/rerun-plans`, { from: 'pull.0', only: true })
+})
+
+test('a rerun and its plan name the later due time that has written the same target', async () => {
+  const replace = (table: string, more = {}) => ({
+    algo_name: 'write_sql',
+    params: { connection: 'db', table, mode: 'replace', ...more },
+  })
+  const writers = {
+    whole: replace('a'),
+    day: replace('b', { where: 'day = ${{ run.due_date }}' }),
+    dated: replace('c_${{ run.due_date.compact }}'),
+  }
+  const details = { rows: { algo_name: 'sql', params: { query: 'SELECT 1' } }, ...writers }
+  const dag = { operator_details: details, operator_rels: { rows: Object.keys(writers) } }
+  await site.call('POST', 'dags', JSON.stringify({ name: 'days', parameters: {}, dag }))
+  const run = async (day: number, state: 'succeeded' | 'failed') =>
+    (await site.waitFor(await start('days', { due_at: `2024-01-0${day}T00:00:00Z` }), state)).id
+  const [older, later] = [await run(1, 'succeeded'), await run(2, 'succeeded')]
+  failOnce('rows')
+  await run(3, 'failed')
+  const { effects } = await site.call('POST', `runs/${older}/rerun-plans`, { from: 'rows' })
+  expect(effects.filter((each: object) => 'later_write' in each)).toMatchObject([
+    { operator_id: 'whole', later_write: { run_id: later, due_at: '2024-01-02T00:00:00.000Z' } },
+  ])
+  const { rerun_warnings: warnings } = await site.call('POST', `runs/${older}/rerun`, { from: 'rows' })
+  expect(warnings).toEqual([expect.stringContaining(later)])
 })
 
 test('a resumed HTTP call keeps its idempotency key, unless it or what it builds on had succeeded', async () => {

@@ -1,5 +1,6 @@
 import { effectKinds, holdReasons } from '@celeriac/core'
 import { z } from 'zod'
+import { instantSchema } from './common.ts'
 
 const plannedDatasetSchema = z.object({
   id: z.int(),
@@ -22,6 +23,12 @@ const plannedEffectSchema = z.object({
     .enum(['once', 'always'])
     .optional()
     .describe('Present if it appends rows. `once`: not if the run that is repeated has already appended.'),
+  later_write: z
+    .object({ run_id: z.string(), due_at: instantSchema })
+    .optional()
+    .describe(
+      'The latest run of the DAG that is due later and has written the same target. Its data may be overwritten.',
+    ),
   deployment: z
     .object({
       alias: z.string().nullable().describe('The alias that the operator asks for.'),

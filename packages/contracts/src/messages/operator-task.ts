@@ -50,6 +50,7 @@ const kwargsSchema = z.object({
   work: runStamp
     .extend({
       operator: z.string(),
+      former_operator: z.string().exactOptional(),
       started_at: z.int(),
       call_version: z.int().exactOptional(),
       former: z.array(runStamp),

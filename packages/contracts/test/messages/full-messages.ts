@@ -59,6 +59,7 @@ const work = {
   operator: 'load/store',
   started_at: 900,
   call_version: 3,
+  former_operator: 'save',
   former: [{ run_id: 'r2', created_at: 700 }],
 }
 

@@ -82,6 +82,8 @@ export type AttemptWork = {
   readonly created_at: number
   /** The operator, after those that lead to its run. */
   readonly operator: string
+  /** The id that the writer of its target had in an earlier version. Release 0.3 named receipts after that alone. */
+  readonly former_operator?: string
   /** When the attempt's own run was last started. */
   readonly started_at: number
   /** The task's `callVersion`. It replaces the version of the work key in an idempotency key. */

@@ -56,11 +56,17 @@ export function inheritOrigin(descent: Descent): RunOrigin {
   }
   switch (descent.kind) {
     case 'child': {
-      const { runId, createdAt, path = [] } = workOf(descent.source)
+      const { runId, createdAt, path = [], receiptNames } = workOf(descent.source)
       const { step, former } = descent
       return {
         ...all,
-        work: { runId, createdAt, path: [...path, step], ...(former.length > 0 && { former }) },
+        work: {
+          runId,
+          createdAt,
+          path: [...path, step],
+          ...(former.length > 0 && { former }),
+          ...(receiptNames && { receiptNames }),
+        },
       }
     }
     case 'replacement': {

@@ -11,6 +11,8 @@ export type WorkIdentity = RunStamp & {
   readonly path?: readonly string[]
   /** Runs of release 0.3 that did this work too. They kept receipts under their own ids. */
   readonly former?: readonly RunStamp[]
+  /** By `writerPath`: the names under which earlier versions left the receipts of a writer's target. */
+  readonly receiptNames?: Readonly<Record<string, string>>
 }
 
 /** `inheritOrigin` decides what a run takes over from another. */

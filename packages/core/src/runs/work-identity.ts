@@ -36,13 +36,32 @@ export function workStep({ plan, tasks, fanOuts }: Run, ordinal: number): string
   return names[item.index] ?? id
 }
 
+const itemPart = /\[.*/s
+
+/** Names a writer within the topmost run, with `[]` in place of each item, as in `load[]/store`. */
+export const writerPath = (steps: readonly string[]): string =>
+  steps.map((step) => step.replace(itemPart, '[]')).join('/')
+
+function nameReceipt(run: Run, ordinal: number): Pick<AttemptWork, 'operator' | 'former_operator'> {
+  const { path = [], receiptNames = {} } = workOf(run.head)
+  const steps = [...path, workStep(run, ordinal)]
+  const name = receiptNames[writerPath(steps)]
+  if (typeof name !== 'string') return { operator: steps.join('/') }
+  const items = steps.flatMap((step) => itemPart.exec(step)?.[0] ?? [])
+  const index = run.tasks[ordinal]?.item?.index ?? 0
+  return {
+    operator: name.replaceAll('[]', () => items.shift() ?? ''),
+    former_operator: name.slice(name.lastIndexOf('/') + 1).replace('[]', `.${index}`),
+  }
+}
+
 export function attemptWork(run: Run, ordinal: number): AttemptWork {
-  const { runId, createdAt, path = [], former = [] } = workOf(run.head)
+  const { runId, createdAt, former = [] } = workOf(run.head)
   const callVersion = run.tasks[ordinal]?.callVersion
   return {
     run_id: runId,
     created_at: Math.round(createdAt),
-    operator: [...path, workStep(run, ordinal)].join('/'),
+    ...nameReceipt(run, ordinal),
     started_at: Math.round(run.head.startedAt ?? run.head.createdAt),
     ...(callVersion !== undefined && { call_version: callVersion }),
     former: former.map((each) => ({ run_id: each.runId, created_at: each.createdAt })),
@@ -56,15 +75,16 @@ const skippedWriteCodes: ReadonlySet<string> = new Set<WarningCode>([
   'later_run_wrote',
   'dataset_held',
 ])
+const harmfulWriteCodes: readonly WarningCode[] = ['newer_data_overwritten', 'sql_columns_missing']
+const liftedGroups = [...harmfulWriteCodes.map((code) => new Set<string>([code])), skippedWriteCodes]
 const maxLiftedWarnings = 3
 
-/** A write that an item or a child left out must show on the run that people look at. */
+/** A write that an item or a child left out, or that did harm, must show on the run that people look at. */
 export function withSkippedWrites(result: TaskResult, parts: readonly OperatorTask[]): TaskResult {
   const own = result.warnings ?? []
-  const lifted = parts
-    .flatMap((part) => part.result?.warnings ?? [])
-    .filter((warning) => skippedWriteCodes.has(warning.code) && !own.includes(warning))
-  return lifted.length === 0
-    ? result
-    : { ...result, warnings: [...own, ...lifted.slice(0, maxLiftedWarnings)] }
+  const others = parts.flatMap((part) => part.result?.warnings ?? []).filter((each) => !own.includes(each))
+  const lifted = liftedGroups.flatMap((codes) =>
+    others.filter(({ code }) => codes.has(code)).slice(0, maxLiftedWarnings),
+  )
+  return lifted.length === 0 ? result : { ...result, warnings: [...own, ...lifted] }
 }

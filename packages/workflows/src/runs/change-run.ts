@@ -23,7 +23,7 @@ import type { Logger } from '@celeriac/runtime'
 import { refuseArchivedDag } from '../dags/archive-dag.ts'
 import { refuseAbsorbedRun } from './absorbed-runs.ts'
 import type { Admission } from './admission.ts'
-import { checkRerun, type CheckedRerun } from './check-rerun.ts'
+import { checkRerun, describeOverwrites, refuseSecondAppend, type CheckedRerun } from './check-rerun.ts'
 
 export interface ChangeRunDeps {
   readonly store: Store
@@ -101,7 +101,9 @@ export async function prepareRerun(
   requireSomethingToRerun(run, from)
   if (run.head.context !== undefined) await refuseAbsorbedRun(runId, deps.store)
   if (only && from !== 'failed') refuseStaleApproval(run, from)
-  return { run, ...checkRerun(run, from, only) }
+  const checked = checkRerun(run, from, only)
+  await refuseSecondAppend(run, from, checked.reset, deps.store)
+  return { run, ...checked }
 }
 
 /** Returns warnings. Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
@@ -110,7 +112,8 @@ export async function requestRerun(
   deps: ChangeRunDeps & { readonly admission: Pick<Admission, 'gate' | 'kick'> },
 ): Promise<string[]> {
   const { runId, from, only } = request
-  const { run, warnings } = await prepareRerun(request, deps)
+  const { run, reset, warnings } = await prepareRerun(request, deps)
+  const overwrites = await describeOverwrites(run, reset, deps.store)
   const isTakenUp = isHead(runId, (now) => now.version !== run.version, deps)
   const { version } = run.head
   const limits = await deps.store.findAdmission({ runId, maxActiveRuns: null })
@@ -123,7 +126,7 @@ export async function requestRerun(
     deps,
   )
   if (queued) deps.admission.kick()
-  return warnings
+  return [...warnings, ...overwrites]
 }
 
 function requireSomethingToRerun(run: RunRecord, from: string): void {
@@ -145,7 +148,7 @@ function requireSomethingToRerun(run: RunRecord, from: string): void {
   const message =
     allowed.length === 0
       ? 'nothing in the run failed; name an operator to rerun from'
-      : `only items failed that are allowed to: ${allowed.slice(0, 10).join(', ')}${allowed.length > 10 ? ', …' : ''}; rerun one with --from ${allowed[0]}, which also repeats the operators downstream for all items`
+      : `only items failed that are allowed to: ${allowed.slice(0, 10).join(', ')}${allowed.length > 10 ? ', …' : ''}; rerun one with --from ${allowed[0]}`
   throw new AppError('CONFLICT_RUN_FINISHED', message, {
     details: { run_id: run.id, state: run.state },
   })

@@ -30,7 +30,7 @@ export async function planRerun(
   })
   const head = { ...run.head, work: workOf(run.head) }
   const findProducer = (ordinal: number): string | undefined => run.tasks[ordinal]?.result?.reuse?.run
-  const impact = await planImpact({ plan, head, operators, findProducer }, deps)
+  const impact = await planImpact({ plan, head, operators, findProducer, isRerun: true }, deps)
   return {
     reuse: run.id,
     context: shownContext(head) ?? null,

@@ -18,7 +18,7 @@ import { errorTypeOf, type Logger } from '@celeriac/runtime'
 import { isDeepStrictEqual } from 'node:util'
 import type { Admission } from './admission.ts'
 import { announceRun } from './announce-run.ts'
-import { refuseRenamedWriters } from './renamed-writers.ts'
+import { inheritReceipts } from './writers/inherit-receipts.ts'
 import { startSubmitSpan } from './run-trace.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
 import { pinDatasets } from '../inputs/dataset-pins.ts'
@@ -75,10 +75,16 @@ export async function submitRun(
 ): Promise<{ readonly head: RunHead; readonly isNew: boolean }> {
   const { dag, idempotencyKey, submittedBy } = submission
   const id = submission.runId ?? deps.newId()
-  if (submission.redoes) await refuseRenamedWriters(submission.redoes, dag.plan, deps.store)
   const { datasets: own, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const datasets = submission.redoes ? await keepPins(own, dag.plan, submission.redoes, deps.store) : own
   await admitRun(dag, { id, context, datasets, pool: submission.pool }, deps)
+  const settled = submission.part?.settled?.map(({ ordinal }) => ordinal) ?? []
+  const work =
+    submission.work &&
+    (await inheritReceipts(
+      { ...dag, work: submission.work, redoes: submission.redoes, context, settled },
+      deps.store,
+    ))
   const span = startSubmitSpan(dag.name, submission.backfillId !== undefined)
   const created = deps.store.createRun({
     id,
@@ -97,7 +103,7 @@ export async function submitRun(
     ...(submission.isDryRun && { isDraft: true, isDryRun: true }),
     ...(submission.movesAliases !== undefined && { movesAliases: submission.movesAliases }),
     ...(submission.isBackfill && { isBackfill: true }),
-    ...(submission.work && { work: submission.work }),
+    ...(work && { work }),
     idempotencyKey,
     submittedBy,
     pool: submission.pool,

@@ -1,6 +1,8 @@
 import type { PlannedEffectView, RunImpactView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { Tag } from '../../learn/tag.tsx'
+import { Note } from '../../ui/fault.tsx'
+import { useFormats } from '../../ui/format.tsx'
 import styles from './again.module.css'
 
 /** Each different item once, with a key. */
@@ -66,6 +68,7 @@ interface EffectListProps {
 
 export function EffectList({ effects, titleOf }: EffectListProps) {
   const { t } = useTranslation('runs')
+  const { instant } = useFormats()
   const describeOutcome = ({ appends, deployment, replaces }: PlannedEffectView): string | undefined => {
     if (replaces !== undefined)
       return t(replaces.is_upload ? 'impact.replacesUpload' : 'impact.replaces', { name: replaces.name })
@@ -93,6 +96,9 @@ export function EffectList({ effects, titleOf }: EffectListProps) {
             )}
           </span>
           <span>{describeOutcome(effect)}</span>
+          {effect.later_write && (
+            <Note tone="warn">{t('impact.laterWrite', { at: instant(effect.later_write.due_at) })}</Note>
+          )}
         </li>
       ))}
     </ul>

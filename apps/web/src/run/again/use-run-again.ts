@@ -29,7 +29,12 @@ const summarize = ({ plan }: PlannedAgain): string =>
   JSON.stringify([
     plan.operators.map(({ action }) => action),
     plan.datasets,
-    plan.effects?.map(({ kind, appends, deployment }) => [kind, appends, deployment]),
+    plan.effects?.map(({ kind, appends, deployment, later_write: later }) => [
+      kind,
+      appends,
+      deployment,
+      later !== undefined,
+    ]),
   ])
 
 /** The choices of the dialog, their plan, and the request that carries the plan out. */

@@ -3,15 +3,20 @@ import type { DagPlan, JsonObject, Store } from '@celeriac/core'
 import { datasetUsesOf } from '@celeriac/dag'
 import { idOf } from '../../inputs/dataset-pins.ts'
 import { fileOf } from '../../inputs/replaced-datasets.ts'
+import { inheritReceipts } from '../writers/inherit-receipts.ts'
+import { findLaterWrites, type LaterWriteStore } from '../writers/later-writes.ts'
 import { planEffects, type EffectDeps, type PlannedHead } from './plan-effects.ts'
 
 export interface ImpactDeps extends EffectDeps {
-  readonly store: Pick<Store, 'planDeployment' | 'findDatasets' | 'findDatasetWriter' | 'findRunHead'>
+  readonly store: LaterWriteStore &
+    Pick<Store, 'planDeployment' | 'findDatasets' | 'findDatasetWriter' | 'findRunHead'>
 }
 
 interface PlannedRun {
   readonly plan: DagPlan
   readonly head: PlannedHead
+  /** A rerun keeps the receipts that its run has. */
+  readonly isRerun?: true
   /** In the order of the plan. Without them, every operator runs. */
   readonly operators?: RunPlanView['operators']
   /** Returns the id of the run that computed the kept outputs of an operator. */
@@ -23,7 +28,18 @@ export async function planImpact(run: PlannedRun, deps: ImpactDeps): Promise<Run
   const running = run.plan.operators.filter(
     ({ ordinal }) => (run.operators?.[ordinal]?.action ?? 'run') === 'run',
   )
-  return { datasets: await planDatasets(run, deps), effects: await planEffects(running, run.head, deps) }
+  const { plan, head } = run
+  const { dagId, work } = head
+  const ordinals = new Set(running.map(({ ordinal }) => ordinal))
+  const settled = plan.operators.flatMap(({ ordinal }) => (ordinals.has(ordinal) ? [] : ordinal))
+  // The plan is refused if the submission would be.
+  if (!run.isRerun && work && dagId !== null)
+    await inheritReceipts({ ...head, dagId, plan, work, settled }, deps.store)
+  const later = await findLaterWrites(plan, head, ordinals, deps.store)
+  const effects = await planEffects(running, head, deps)
+  for (const effect of effects)
+    if (later.has(effect.operator_id)) effect.later_write = later.get(effect.operator_id)
+  return { datasets: await planDatasets(run, deps), effects }
 }
 
 async function planDatasets(

@@ -1,0 +1,70 @@
+/** Finds the writers of a run whose targets a later due time of the same DAG has written. */
+import type { PlannedEffectView } from '@celeriac/contracts'
+import { canonicalJson, type DagPlan, type DeployingRun, type GridRun, type Store } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
+import { loadPlannedCalls, type CallTree, type CallTreeStore } from './call-tree.ts'
+import { listWriters, type Writer } from './list-writers.ts'
+
+export type LaterWrite = NonNullable<PlannedEffectView['later_write']>
+export type LaterWriteStore = CallTreeStore & Pick<Store, 'listGridRuns' | 'findGridCells'>
+
+/** A bulk plan asks for each of its runs, so only the latest runs are compared. The write itself checks the target. */
+const mostRuns = 50
+
+/** Returns the latest such write by the id of the operator. `running` has the ordinals of the operators that would run. */
+export async function findLaterWrites(
+  plan: DagPlan,
+  head: DeployingRun,
+  running: ReadonlySet<number>,
+  store: LaterWriteStore,
+): Promise<Map<string, LaterWrite>> {
+  const found = new Map<string, LaterWrite>()
+  const { dagId, context } = head
+  if (dagId === null || context === undefined || head.isDryRun) return found
+  const writers = listWriters(await loadPlannedCalls(plan, store), head)
+  const open = new Set(writers.filter((each) => running.has(each.ordinal) && canOverwrite(each)))
+  if (open.size === 0) return found
+  const later = await store.listGridRuns({ dagId, from: Date.parse(context.due_at) + 1, limit: mostRuns })
+  const versions = new Map<number, CallTree>()
+  for (const run of later.items) {
+    if (open.size === 0) break
+    if (run.startedAt === null) continue
+    const tree = versions.get(run.dagVersion) ?? (await loadVersion(run, store))
+    versions.set(run.dagVersion, tree)
+    const pairs = listWriters(tree, { id: run.id, context: run.context ?? undefined }).flatMap((other) =>
+      [...open].filter((own) => overlaps(own, other)).map((own) => ({ own, other })),
+    )
+    const [cells] = pairs.length === 0 ? [] : await store.findGridCells([run.id])
+    for (const { own, other } of pairs) {
+      const state = cells?.states[other.ordinal]
+      // Some items, or a part of a child, may have written before the operator failed.
+      if (state !== 'succeeded' && !(state === 'failed' && /[/[]/.test(other.path))) continue
+      open.delete(own)
+      const id = plan.operators[own.ordinal]?.id ?? ''
+      if (!found.has(id)) found.set(id, { run_id: run.id, due_at: isoOf(run.at) })
+    }
+  }
+  return found
+}
+
+async function loadVersion({ dagId, dagVersion }: GridRun, store: CallTreeStore): Promise<CallTree> {
+  const dag = await store.findDagVersion({ idOrName: dagId, version: dagVersion })
+  return loadPlannedCalls(dag?.plan ?? { operators: [] }, store)
+}
+
+const canOverwrite = ({ kind, appends, params }: Writer): boolean =>
+  kind !== 'script' && !appends && params['newer_by'] == null && params['mode'] !== 'create'
+
+function overlaps(own: Writer, other: Writer): boolean {
+  if (own.target !== other.target) return false
+  const hasConditions = own.params['where'] != null && other.params['where'] != null
+  const fields = ['connection', 'path', ...(hasConditions ? ['where', 'parameters'] : [])]
+  const spell = ({ target, params }: Writer): string =>
+    canonicalJson([target, ...fields.map((field) => params[field] ?? null)])
+  const [schema, otherSchema] = [own, other].map(({ params: { table } }) =>
+    typeof table === 'string' ? /^\W*(\w+)\W*\./.exec(table.toLowerCase())?.[1] : undefined,
+  )
+  if (schema !== undefined && otherSchema !== undefined && schema !== otherSchema) return false
+  // A value from another operator may differ in each run.
+  return spell(own) === spell(other) && !spell(own).includes('${{ operators.')
+}
