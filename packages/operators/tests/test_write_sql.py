@@ -236,7 +236,7 @@ def test_a_rerun_replaces_again_and_a_late_attempt_does_not_undo_it(db):
 
 
 def test_a_replace_reports_the_rows_that_it_deleted_and_warns_if_none_take_their_place(db, t):
-    result = db.write({"id": [3], "name": ["c"]}, mode="replace")
+    result = db.write({"id": [3], "name": ["c"]}, mode="replace", missing_columns="ignore")
     assert (result["metrics"], warnings_of(result)) == ({"rows": 1, "deleted_rows": 2}, [])
     result = db.write(pa.table({"id": pa.array([], pa.int64())}), mode="replace", where="id = 3")
     assert result["metrics"] == {"rows": 0, "deleted_rows": 1}

@@ -109,11 +109,11 @@ class TableWrite:
         problem = target.describe_missing(columns)
         if problem and self._source.rows and self._ctx.params.get("missing_columns") == "fail":
             raise InvalidInput(f"{problem}; check the source, or set missing_columns: ignore")
-        self._warn_of_missing(target)
         for field, column in zip(self._source.schema, columns, strict=True):
             if field.type == pa.float64() and column.type == pa.float32():
                 change = f'column "{column.name}" of {target} is {column.declared}, which keeps about 7 digits'
                 self._ctx.warn("sql_value_changed", f"{change}; make it DOUBLE PRECISION to keep all")
+        self._warn_of_missing(target)
         if self._ctx.params["mode"] == "replace":
             self._replace(target, columns, order)
         elif columns and self._ctx.params["mode"] == "upsert":
