@@ -102,7 +102,7 @@ class Attempts:
             database = f'test(connections={{"{key}": "sqlite:///test.db"}})'
             raise _ask_for_result(node, f"a test does not run {name} without a database, as in {database}")
         if algo_name == WRITE_SQL and key in self.unwritten:
-            notify(f'to let {name} write to the connection "{key}" of this test, give the DAG edition=2027')
+            notify(f'to let {name} write to the connection "{key}" of this test, pass allow_writes=True')
             return self._pass_on(name, wired)
         try:
             return self.workspace.execute(name, algo_name, params, wired, self._load_connections(name, [key]))

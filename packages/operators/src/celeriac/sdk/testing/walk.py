@@ -46,6 +46,7 @@ class Walk:
         inputs: Mapping[Any, Any],
         interval: tuple[dt.datetime, dt.datetime] | None,
         connections: Mapping[str, Definition],
+        allow_writes: bool = False,
     ) -> None:
         registry.forget_user_algorithms()
         content = apply_edition(yaml.safe_load(document.source))
@@ -57,7 +58,7 @@ class Walk:
         self._order = Order(self._nodes)
         self._workspace = Workspace([node.bundle for node in self._nodes.values() if node.bundle], self._fixed.context)
         defaults: dict[str, Any] = {name: content[name] for name in ("frames", "list_answers") if name in content}
-        doubtful = [] if content.get("tests_write") else [name.lower() for name in connections]
+        doubtful = [] if allow_writes else [name.lower() for name in connections]
         unwritten = [name for name in doubtful if may_expect_no_writes(name, self._nodes.values(), supplied.results)]
         self._attempts = Attempts(self._workspace, supplied, defaults, connections, unwritten)
         self._outcomes: dict[str, Outcome] = {}
