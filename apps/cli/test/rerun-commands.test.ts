@@ -40,3 +40,22 @@ test('rerun --plan names an older file and a held version, and starts nothing', 
   expect(out).toContain('deploy registers a model version: risk (held: backfill)')
   expect(server.asked.map(({ url }) => url)).toEqual([`/api/v1/runs/${id}/rerun-plans`])
 })
+
+test.for(['--plan', '--all'])(
+  'dags rerun %s names a later run that has written the same target',
+  async (flag) => {
+    const later = { run_id: 'b', due_at: '2026-01-02T00:00:00.000Z' }
+    const effects = [
+      { operator_id: 'store', kind: 'database', target: 't', is_skipped: false, later_write: later },
+    ]
+    const server = await stubServer(({ url, body }) => {
+      if (url.includes('/grid')) return { body: { ...gridExamples['DagGrid'], next_cursor: null } }
+      const { runs, details, dry_run: isPlan } = JSON.parse(body)
+      const item = { run_id: runs[0], dag_name: 'sales', at: null, is_outdated: false, outcome: 'rerun' }
+      return { body: { action: 'rerun', dry_run: isPlan, items: [{ ...item, ...(details && { effects }) }] } }
+    })
+    onTestFinished(() => server.close())
+    const { out } = await server.run('dags', 'rerun', 'sales', flag)
+    expect(out).toContain('store may overwrite newer data: run b, due 2026-01-02')
+  },
+)

@@ -85,8 +85,11 @@ async function change(
     throw usageFault('choose the runs with --from and --until, or pass --all')
   const client = await connect(flags)
   const runs = await findRuns(client, dag, states, flags, io)
-  const send = async (ids: readonly string[], isPlan: boolean): Promise<ChangedRunView[]> =>
-    (await client.changeRuns({ action, runs: ids, newest, superseded, dry_run: isPlan })).items
+  const send = async (ids: readonly string[], isPlan: boolean): Promise<ChangedRunView[]> => {
+    const body = { action, runs: ids, newest, superseded, dry_run: isPlan }
+    if (!isPlan || action === 'cancel') return (await client.changeRuns(body)).items
+    return (await client.changeRuns({ ...body, details: true }, { timeoutMs: null })).items
+  }
   // The plan sees all runs together, and puts them in order.
   const planned = runs.length === 0 ? [] : await send(runs, true)
   const wanted = planned.filter(({ outcome }) => outcome !== 'skipped').map(({ run_id: id }) => id)
@@ -99,7 +102,11 @@ async function change(
     left = [...unreached.map(({ run_id: id }) => id), ...left.slice(runsPerRequest)]
     if (done.size < wanted.length) io.err(`${done.size} of ${wanted.length} runs`)
   }
-  const view = { action, dry_run: plan, items: planned.map((item) => done.get(item.run_id) ?? item) }
+  const withOutcome = (item: ChangedRunView): ChangedRunView => ({
+    effects: item.effects,
+    ...(done.get(item.run_id) ?? item),
+  })
+  const view = { action, dry_run: plan, items: planned.map(withOutcome) }
   printResult(io, flags, view, () => runChangeLines(view, io))
   if (view.items.some(({ outcome }) => outcome === 'refused')) end('runFailed')
 }
