@@ -206,7 +206,10 @@ test('run uploads a data file once, and a changed one replaces nothing but keeps
   expect(changed.columns).toMatchObject([{ nulls: 1 }])
   expect(await run('n\n2\n-999\n')).toEqual(changed)
   expect((await run('other\n2\n-999\n')).columns).toMatchObject([{ nulls: 0 }])
-  expect(await json('datasets', 'show', 'local')).toEqual(original)
+  expect(await json('datasets', 'show', 'local')).toEqual({
+    ...original,
+    files: [expect.objectContaining({ name: 'local.csv' })],
+  })
   write('secrets.csv', 'n\n1\n')
   expect((await cli('run', write('leak.json', reader('leak', { path: 'secrets.csv' })))).err).toContain(
     'like a secret',

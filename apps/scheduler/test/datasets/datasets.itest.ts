@@ -43,7 +43,8 @@ test('a CSV file becomes a data set: stored as it is, counted, hashed, its schem
     ],
   })
   expect(await readFile(fileURLToPath(answer.body.uri), 'utf8')).toBe(content)
-  expect((await api.call('GET', '/api/v1/datasets/40')).body).toEqual(answer.body)
+  const files = [{ name: 'credit', rows: 2, bytes: answer.body.bytes, created_at: answer.body.created_at }]
+  expect((await api.call('GET', '/api/v1/datasets/40')).body).toEqual({ ...answer.body, files })
 })
 
 test('options say how a file is read, and data sets that share a file have previews of their own', async () => {

@@ -206,7 +206,9 @@ test('a DAG is started now when somebody asks for it, also while the schedule is
   await send('POST', `/${name}/trigger`)
   const page = (await send('GET', `/${name}/firings?limit=1`)).body
   expect(page.items).toHaveLength(1)
-  expect((await send('GET', `/${name}/firings?cursor=${page.next_cursor}`)).body.items).toEqual([body])
+  expect((await send('GET', `/${name}/firings?cursor=${page.next_cursor}`)).body.items).toEqual([
+    { ...body, run_state: 'running' },
+  ])
 })
 
 test('a task goes into the outbox when somebody asks for it', async () => {

@@ -47,6 +47,24 @@ const aDataset = (over: Partial<NewDataset> = {}): NewDataset => ({
 })
 
 export function exerciseDatasets(use: () => StoreUnderTest): void {
+  test('a data set lists its last 20 files, newest first', async () => {
+    const { store } = use()
+    const id = 7_310
+    for (let week = 1; week <= 25; week++) {
+      const { createdAt } = await store.createDataset({
+        ...aDataset({ replace: true }),
+        id,
+        fileName: `week-${week}.csv`,
+      })
+      // Two files within one millisecond would count as one.
+      await expect.poll(() => store.readClock(), { interval: 1 }).toBeGreaterThan(createdAt)
+    }
+    const files = await store.listDatasetFiles(id)
+    expect([files.length, files[0]?.name]).toEqual([20, 'week-25.csv'])
+    await store.deleteDataset(id)
+    expect(await store.listDatasetFiles(id)).toEqual([])
+  })
+
   test('a data set under a pinned id reads back as stored', async () => {
     const { store } = use()
     const stored = await store.createDataset({ ...aDataset(), id: 40 })
