@@ -61,8 +61,13 @@ class Pipeline:
         return self.run("model_eval", {"y_col": "y"}, scored)
 
 
+def list_warnings(result):
+    """The features are noise, so a model rightly fails to beat its baseline."""
+    return [each for each in result.raw.get("warnings", []) if each["code"] != "no_better_than_baseline"]
+
+
 def codes(result: Result) -> list[str]:
-    return [warning["code"] for warning in result.raw.get("warnings", [])]
+    return [warning["code"] for warning in list_warnings(result)]
 
 
 def binned_after_split(p: Pipeline) -> Result:
@@ -178,7 +183,7 @@ LEAKY: dict[str, tuple[Callable[[Pipeline], Result], str]] = {
 def test_leakage_is_reported_with_its_cause(
     workspace: Workspace, build: Callable[[Pipeline], Result], told: str
 ) -> None:
-    [warning] = build(Pipeline(workspace)).raw["warnings"]
+    [warning] = list_warnings(build(Pipeline(workspace)))
     assert warning["code"] == "leakage"
     assert told in warning["message"]
 
@@ -279,7 +284,7 @@ def test_a_python_operator_that_learns_from_labels_must_follow_the_split(workspa
     p = Pipeline(workspace)
     made = p.step("python", params, p.raw)
     for result in (p.evaluate(*p.split(made)), p.run("cross_validate", FOLDS | {"refit_steps": False}, made)):
-        [warning] = result.raw["warnings"]
+        [warning] = list_warnings(result)
         assert '"python1" may have been fitted on the labels' in warning["message"]
     training, held = p.split(p.raw)
     assert codes(p.evaluate(p.step("python", params, training), held)) == []

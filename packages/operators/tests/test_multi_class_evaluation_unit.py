@@ -30,6 +30,7 @@ def evaluate(workspace: Workspace, columns: dict[str, Any] = SCORED, **params: A
 def test_the_measures_are_scikit_learns(workspace: Workspace) -> None:
     expected = {
         "accuracy": sk.accuracy_score(TRUTH, PREDICTED),
+        "balanced_accuracy": sk.balanced_accuracy_score(TRUTH, PREDICTED),
         "kappa": sk.cohen_kappa_score(TRUTH, PREDICTED),
         "log_loss": sk.log_loss(TRUTH, LIKELY),
         "auc": sk.roc_auc_score(TRUTH, LIKELY, multi_class="ovr"),
@@ -41,7 +42,8 @@ def test_the_measures_are_scikit_learns(workspace: Workspace) -> None:
         expected |= {
             f"{prefix}{name}": value for name, value in zip(("precision", "recall", "f1"), found, strict=False)
         }
-    assert evaluate(workspace, score_col="p").metrics == pytest.approx(expected)
+    metrics = evaluate(workspace, score_col="p").metrics
+    assert {name: value for name, value in metrics.items() if "baseline" not in name} == pytest.approx(expected)
 
 
 def test_charts_show_each_class(workspace: Workspace) -> None:

@@ -157,6 +157,10 @@ class TestEvaluation:
             "max_error": 2.0,
             "bias": 0.5,
             "rows": 5,
+            "baseline_r2": 0,
+            "baseline_rmse": np.std(self.truth),
+            "baseline_mae": sk.mean_absolute_error(self.truth, [np.mean(self.truth)] * 5),
+            "beats_baseline": 1,
         }
         assert result.metrics == pytest.approx(expected)
 

@@ -23,6 +23,7 @@ OWN = {
     "x_cols",
     "y_col",
     "pre_value",
+    "rare_positive",
     "weight_col",
     "task",
     "n_clusters",

@@ -3,6 +3,7 @@
 import numpy as np
 import pytest
 
+from celeriac import dag, ops
 from celeriac.errors import InvalidParams
 from celeriac.learning import leaks
 from learning_sets import credit, stored
@@ -109,6 +110,22 @@ def test_similar_labels_are_counted_but_single_letters_may_differ_by_case(worksp
 def test_the_clearly_rarer_label_is_positive_on_request(workspace, late, params, positive):
     table = workspace.table({"a": A[:100], "y": ["late"] * late + ["on time"] * (100 - late)})
     assert run(workspace, "model_2c_l", table, y_col="y", **params).sidecar()["positive"] == positive
+
+
+@pytest.mark.parametrize(
+    ("outer", "inner", "positive"), [(2027, None, "bad"), (None, 2027, "bad"), (None, None, "good")]
+)
+def test_the_edition_chooses_the_rarer_label_in_a_test_and_in_an_included_dag(outer, inner, positive):
+    @dag(edition=inner)
+    def training():
+        rows = ops.read_file(dataset=1)
+        ops.evaluate(ops.predict(rows, ops.naive_bayes(rows, target="y")))
+
+    @dag(edition=outer)
+    def whole():
+        training()
+
+    assert whole.test(inputs={1: credit()}).metrics["evaluate"]["positives"] == sum(credit()["y"] == positive)
 
 
 def test_an_evaluation_takes_the_label_from_the_model_that_scored_the_rows(workspace):

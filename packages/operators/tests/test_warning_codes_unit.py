@@ -10,7 +10,7 @@ import pytest
 ROOT = Path(__file__).parents[3]
 PACKAGE = ROOT / "packages/operators/src/celeriac"
 TABLE = re.findall(r"^ +([a-z]\w*):\s+['\"]", (ROOT / "packages/core/src/errors/warning-codes.ts").read_text(), re.M)
-UPLOAD_ONLY = {"other_sheets", "error_cells", "similar_values"}
+UPLOAD_ONLY = {"other_sheets", "error_cells"}
 WARN = re.compile(r"(?!warnings\.)(.*\.)?_?warn(_once)?")
 
 # These places only pass on a code, or `warn` itself. Before you add one, make `find_codes` see where its codes start.

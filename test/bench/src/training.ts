@@ -7,6 +7,7 @@
  *   --rounds 3          each on a new platform and followed by the peers; a last line has the median of each ratio
  *   --model lbfgs       lbfgs or liblinear: logistic regression after filling, encoding and scaling; boosting: on the raw columns
  *   --prepare           only reads, splits, fills, encodes and scales: one line for each size, and one for the growth
+ *   --verdicts          only times the checks behind verdicts, as a share of the operators from split to evaluation
  *   --command PATH      apps/cli/bin/celeriac.mjs of another built checkout, which is measured instead of this one
  *   --no-peer           leaves out the peers
  */
@@ -18,7 +19,7 @@ import { z } from 'zod'
 import { exponentOf } from './exponent.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
 import { median } from './tasks/report.ts'
-import { timePeers, writeRows } from './training/peers.ts'
+import { timePeers, timeVerdicts, writeRows } from './training/peers.ts'
 import { followRun, measureArtifacts, timed, upload } from './training/platform-work.ts'
 import { measurePreparation } from './training/preparation.ts'
 import { settledCpuSeconds, withPeaks } from './training/tree-usage.ts'
@@ -29,6 +30,7 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '3' },
     model: { type: 'string', default: 'lbfgs' },
     prepare: { type: 'boolean', default: false },
+    verdicts: { type: 'boolean', default: false },
     command: { type: 'string' },
     'no-peer': { type: 'boolean', default: false },
   },
@@ -112,6 +114,7 @@ async function benchTraining(file: string): Promise<void> {
   const rows = rowsSchema.parse(values.rows ?? 5_000_000)
   const rounds = z.coerce.number().int().min(1).parse(values.rounds)
   writeRows(file, rows)
+  if (values.verdicts) return print({ bench: 'training/verdicts', rows, ...timeVerdicts(file) })
   const ratios: Record<string, number[]> = {}
   for (let index = 0; index < rounds; index++)
     for (const [name, ratio] of Object.entries(await measureRound(file, rows)))

@@ -14,7 +14,7 @@ export const readingDoubts = {
   unlisted_null: 'A cell such as `?` among words stays text. If it means missing, add it to `null_tokens`.',
   padded_text: 'Text keeps the spaces around it, as in `39, clerk`. Set `trim`.',
   similar_values:
-    'An uploaded column has values such as `paid` and `Paid`. Spell them alike, or declare it as `string` in `types`.',
+    'A column has values such as `paid` and `Paid`. Spell them alike, or declare it as `string` in `types`.',
   decimal_or_thousands: 'The point in `1.250` may separate decimals or thousands. Set `decimal`.',
   written_numbers: 'Numbers such as `"3,677,472"` or `"2,5"` stay text. Set `decimal` and `thousands`.',
   amounts: 'Amounts such as `12%`, `$15` or `(3.25)` stay text. Convert them with `cast`.',

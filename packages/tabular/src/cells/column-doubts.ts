@@ -208,7 +208,7 @@ function wordAsToken(survey: ColumnSurvey, { tokens }: Table): Finding | null {
 /** Single letters may differ by case on purpose. Padding has its own doubt, `padded_text`. */
 function findOtherCase(survey: ColumnSurvey): Finding | null {
   const spellings = new Map<string, string>()
-  for (const value of survey.type === 'string' ? examplesOf(survey) : []) {
+  for (const value of survey.tallies.find(({ form }) => form === 'text')?.examples.keys() ?? []) {
     const first = spellings.get(value.toLowerCase()) ?? value
     if (first !== value && value.length > 1) {
       const message = `differs from ${shownName(first)} only by case, but counts as another value`

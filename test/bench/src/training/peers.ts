@@ -6,8 +6,8 @@ import { z } from 'zod'
 
 const figuresSchema = z.looseObject({ cpu_s: z.number(), wall_s: z.number() })
 
-function runScript(args: readonly string[], threads = 1): string {
-  const script = join(import.meta.dirname, '../../python/training_peer.py')
+function runScript(args: readonly string[], threads = 1, name = 'training_peer.py'): string {
+  const script = join(import.meta.dirname, '../../python', name)
   return execFileSync(process.env['CELERIAC_PYTHON'] ?? 'python3', [script, ...args], {
     encoding: 'utf8',
     env: { ...process.env, OMP_NUM_THREADS: String(threads), OPENBLAS_NUM_THREADS: String(threads) },
@@ -33,3 +33,6 @@ export function timePeers(file: string, model: string) {
     duckdb: timeAtBest((threads) => runScript(['convert', file, String(threads)])),
   }
 }
+
+export const timeVerdicts = (file: string): Record<string, number> =>
+  z.record(z.string(), z.number()).parse(JSON.parse(runScript([file], 1, 'verdict_cost.py')))

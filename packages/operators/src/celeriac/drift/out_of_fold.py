@@ -95,6 +95,8 @@ def _refit(scratch: Scratch, model: ModelArtifact, table: TableArtifact) -> Mode
     params = dict(model.sidecar["params"])
     if params.get("x_cols"):  # One-hot encoding makes no column for a value that a fold lacks.
         params["x_cols"] = [name for name in params["x_cols"] if name in table.schema.names]
+    if params.get("rare_positive"):  # A fold might choose the other label.
+        params["pre_value"] = model.sidecar.get("positive")
     if params.get("task") == "auto":
         params["task"] = "regression" if model.is_regression else "classification"
     outputs = scratch.run(model.sidecar["algorithm"], params, {"uri": table.uri, "type": "Table"})

@@ -50,12 +50,15 @@ def find_column_doubts(surveys: dict[str, ColumnSurvey], options: CsvOptions, de
             )
         else:
             found = _find_code(name, survey) or (_find_doubtful_point(survey) if is_point_doubtful else None)
-        if found is not None:
-            lines = [survey.words, *(tally.examples for tally in survey.tallies.values())]
-            line = next(seen[found.value] for seen in lines if found.value in seen)
-            message = f"column {show(name)}, line {line}: {show(found.value)} {found.message}"
-            doubts.append(Doubt(found.code, message, found.choices, name))
+        doubts += [_place(each, name, survey) for each in (found, _find_other_case(survey)) if each is not None]
     return doubts
+
+
+def _place(found: _Finding, name: str, survey: ColumnSurvey) -> Doubt:
+    lines = [survey.words, *(tally.examples for tally in survey.tallies.values())]
+    line = next(seen[found.value] for seen in lines if found.value in seen)
+    message = f"column {show(name)}, line {line}: {show(found.value)} {found.message}"
+    return Doubt(found.code, message, found.choices, name)
 
 
 def list_conversions(surveys: dict[str, ColumnSurvey], options: CsvOptions) -> list[Doubt]:
@@ -161,3 +164,15 @@ def _find_word_as_token(survey: ColumnSurvey, tokens: list[str]) -> _Finding | N
         return None
     message = 'was read as text, but may mean "missing"'
     return _Finding("unlisted_null", value, message, [{"null_tokens": [*tokens, value]}])
+
+
+def _find_other_case(survey: ColumnSurvey) -> _Finding | None:
+    spellings: dict[str, str] = {}
+    if survey.declared or "text" not in survey.tallies:
+        return None
+    for value in survey.tallies["text"].examples:
+        if (first := spellings.setdefault(value.lower(), value)) != value and len(value) > 1:
+            return _Finding(
+                "similar_values", value, f"differs from {show(first)} only by case, but counts as another value"
+            )
+    return None
