@@ -251,6 +251,10 @@ the same with the marks named:
   text: *marks
   options: { null_tokens: ['', '?'] }
   table: { age: [int, 9, null], job: [string, cook, null], land: [string, DE, NA] }
+words that differ by case:
+  text: "outcome,grade\nstayed,a\nleft,A\nStayed,b\n"
+  table: { outcome: [string, stayed, left, Stayed], grade: [string, a, A, b] }
+  doubts: [similar_values]
 dates of two countries:
   text: &dates "de,either\n31.01.2024,01/02/2024\n"
   table: { de: [string, 31.01.2024], either: [string, 01/02/2024] }

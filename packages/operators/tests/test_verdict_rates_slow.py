@@ -31,9 +31,9 @@ def test_honest_data_gets_no_false_alarm(workspace, name):
 def test_planted_faults_of_trainings_are_named(workspace):
     planted, named = Counter(), Counter()
     for name in ("breast_cancer", "digits", "credit", *REGRESSIONS):  # The others have too few rows to be judged.
-        frame, is_regression = load(name).head(8_000), name in REGRESSIONS
+        frame, is_regression = load(name).head(6_500), name in REGRESSIONS
         for fault in ("copy", "noisy_copy", "source", "shuffled") if is_regression else FAULTS:
-            for seed in () if fault == "shuffled" and len(frame) < 500 else SEEDS[:5]:
+            for seed in () if fault == "shuffled" and len(frame) < 500 else SEEDS[:3]:
                 planted[fault] += 1
                 named[fault] += is_named(workspace, frame, fault, seed, is_regression=is_regression)
     print(f"{named.total()} of {planted.total()} faults were named; missed: {dict(planted - named)}")

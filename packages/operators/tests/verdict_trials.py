@@ -41,7 +41,7 @@ def warnings_of(*results):
     return {each["code"]: each for result in results for each in result.raw.get("warnings", [])}
 
 
-def train_and_evaluate(workspace, frame, seed, *, is_regression=False):
+def train_and_evaluate(workspace, frame, seed, *, is_regression=False, classifier="model_mc_l"):
     """Splits, fills, encodes, scales, trains and evaluates. Returns the warnings, the metrics and the scored rows."""
     split = run(workspace, "split_data", stored(workspace, frame), split_type=1, ext1=0.8, seed=seed)
     table, texts = split.out(), list(frame.drop(columns="y").select_dtypes(exclude="number"))
@@ -50,7 +50,7 @@ def train_and_evaluate(workspace, frame, seed, *, is_regression=False):
     if texts:
         table = run(workspace, "one_hot", table, columns=texts).out()
     table = run(workspace, "standardize", table, exclude=["y"]).out()
-    model = run(workspace, "model_linear" if is_regression else "model_mc_l", table, y_col="y")
+    model = run(workspace, "model_linear" if is_regression else classifier, table, y_col="y")
     scored = run(workspace, "model_predict", split.out(1), model.out(), keep_cols=["y"])
     report = run(workspace, "model_eval", scored.out(), y_col="y")
     return warnings_of(model, scored, report), report.metrics, scored.columns()
@@ -104,7 +104,10 @@ def plant(frame, fault, random, *, is_regression):
 
 def is_named(workspace, frame, fault, seed, *, is_regression=False):
     faulty = plant(frame, fault, np.random.default_rng(seed), is_regression=is_regression)
-    warning = train_and_evaluate(workspace, faulty, seed, is_regression=is_regression)[0].get(FAULTS[fault])
+    found, _, _ = train_and_evaluate(
+        workspace, faulty, seed, is_regression=is_regression, classifier="model_naive_bayes"
+    )
+    warning = found.get(FAULTS[fault])
     return warning is not None and ("planted" not in faulty or warning["columns"] == ["planted"])
 
 

@@ -1,8 +1,10 @@
 import type { DatasetReadingView, DatasetView } from '@celeriac/contracts'
 import type { DatasetFile, DatasetReading, DatasetRecord } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
+import type { IncomingHttpHeaders } from 'node:http'
+import { doubtCodeFor } from '../http/api-revision.ts'
 
-export const datasetView = (dataset: DatasetRecord): DatasetView => ({
+export const datasetView = (dataset: DatasetRecord, headers: IncomingHttpHeaders): DatasetView => ({
   id: dataset.id,
   name: dataset.name,
   format: dataset.format,
@@ -12,7 +14,7 @@ export const datasetView = (dataset: DatasetRecord): DatasetView => ({
   sha256: dataset.sha256,
   rename: { ...dataset.rename },
   columns: dataset.columns.map((column) => ({ ...column })),
-  reading: dataset.reading ? readingView(dataset.reading) : null,
+  reading: dataset.reading ? readingView(dataset.reading, headers) : null,
   created_at: isoOf(dataset.createdAt),
 })
 
@@ -21,7 +23,7 @@ export const fileView = ({ createdAt, ...file }: DatasetFile): NonNullable<Datas
   created_at: isoOf(createdAt),
 })
 
-const readingView = (reading: DatasetReading): DatasetReadingView => ({
+const readingView = (reading: DatasetReading, headers: IncomingHttpHeaders): DatasetReadingView => ({
   format: reading.format,
   compression: reading.compression,
   member: reading.member,
@@ -40,5 +42,9 @@ const readingView = (reading: DatasetReading): DatasetReadingView => ({
   is_converted: reading.isConverted,
   ...(reading.sourceSha256 !== undefined && { source_sha256: reading.sourceSha256 }),
   options: [...reading.options],
-  doubts: reading.doubts.map((doubt) => ({ ...doubt, choices: doubt.choices.map((choice) => [...choice]) })),
+  doubts: reading.doubts.map((doubt) => ({
+    ...doubt,
+    code: doubtCodeFor(headers, doubt.code),
+    choices: doubt.choices.map((choice) => [...choice]),
+  })),
 })
