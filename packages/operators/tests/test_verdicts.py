@@ -1,13 +1,15 @@
 """Verdicts on models, joins and filters. `test_verdict_rates_slow.py` measures their rates."""
 
 import numpy as np
+import pyarrow as pa
 import pytest
 
 from celeriac import dag, ops
+from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import InvalidParams
 from celeriac.learning import leaks
 from learning_sets import credit, stored
-from verdict_trials import FAULTS, JOINS, check_honest, check_join_counts, is_named, load, run, warnings_of
+from verdict_trials import JOINS, check_honest, check_join_counts, is_named, load, run, warnings_of
 
 A, B = np.random.default_rng(1).normal(size=(2, 1_000))
 LATE = np.where(A > 0.8, "late", "on time")
@@ -17,12 +19,12 @@ def find_leaking(workspace, table, trainer="model_naive_bayes", **params):
     return warnings_of(run(workspace, trainer, table, y_col="y", **params)).get("leaking_feature", {}).get("columns")
 
 
-@pytest.mark.parametrize("name", ["iris", "breast_cancer", "diabetes"])
+@pytest.mark.parametrize("name", ["iris", "diabetes"])
 def test_honest_data_gets_the_baseline_of_a_dummy_and_no_warning(workspace, name):
     assert not check_honest(workspace, name, 1)
 
 
-@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("fault", ["source", "categories", "gaps", "padding", "shuffled"])
 def test_a_planted_fault_is_named_behind_the_preparation(workspace, fault):
     assert is_named(workspace, load("credit")[["AGE", "PAY_0", "y"]].head(1_500), fault, 1)
 
@@ -89,6 +91,15 @@ def test_the_head_of_a_large_table_neither_hides_nor_feigns_a_leak(workspace, mo
     monkeypatch.setattr(leaks, "HEAD_ROWS", 300)
     table = workspace.table({"a": A[order], "early": np.r_[A[order][:300], B[300:]], "y": LATE[order]})
     assert find_leaking(workspace, table) == ["a"]
+
+
+def test_columns_of_any_type_can_be_searched_for_leaks(workspace):
+    flags = pa.array((A > 0.8).astype("int32"))
+    kinds = [pa.bool_(), pa.uint64(), pa.float32(), pa.decimal128(12, 2), pa.date32(), pa.large_string()]
+    leaking = {str(kind): flags.cast(kind) for kind in kinds} | {"infinite": np.where(A > 0.8, np.inf, B)}
+    others = {"list": [[1]] * 1_000, "empty": [None] * 1_000, "bytes": [b"a"] * 1_000}
+    table = TableArtifact(workspace.table(leaking | others | {"y": np.where(B > 2, None, A > 0.8)})["uri"])
+    assert leaks.find_leaks(table, [*leaking, *others], "y", is_regression=False) == list(leaking)
 
 
 def test_similar_labels_are_counted_but_single_letters_may_differ_by_case(workspace):

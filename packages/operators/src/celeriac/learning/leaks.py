@@ -13,7 +13,7 @@ from numpy.typing import NDArray
 
 from ..artifacts.partial_reads import column_groups
 from ..artifacts.tables import TableArtifact
-from ..tabular.columns import decoded, is_numeric, is_text, numbers
+from ..tabular.columns import decoded, is_numeric, is_text, logical_type, numbers
 
 Array = NDArray[Any]
 
@@ -52,7 +52,7 @@ def _screen_head(table: TableArtifact, names: Sequence[str], target: str, is_reg
 def _draw_sample(label: pa.ChunkedArray, is_regression: bool) -> _Sample | None:
     """None if there are too few rows to judge by. A very rare label gets more than its share of the rows."""
     values = decoded(label).drop_null()
-    if len(values) < FEWEST_ROWS or pa.types.is_nested(values.type):
+    if len(values) < FEWEST_ROWS or not _is_ordered(values.type):
         return None
     random = np.random.default_rng(0)
     rows = random.choice(len(values), min(len(values), SAMPLE_ROWS), replace=False)
@@ -81,7 +81,7 @@ class _Sample:
         """In the order of a leaking column, neighbours have similar labels. This test costs far less than a tree."""
         for name in table.column_names:
             column = decoded(table.column(name).take(self._rows))
-            if column.null_count == len(column) or pa.types.is_nested(column.type):
+            if column.null_count == len(column) or not _is_ordered(column.type):
                 continue
             order = np.argsort(_rank(column), kind="stable")
             if any(self._score(y[order], np.roll(y[order], 1)) >= 0.5 for y in self._targets):
@@ -111,6 +111,11 @@ class _Sample:
         else:
             left, whole = np.count_nonzero(y != predicted), len(y) - np.bincount(y).max()
         return float(1 - left / whole) if whole else 0.0
+
+
+def _is_ordered(kind: pa.DataType) -> bool:
+    """The trainer refuses any other column with its own message."""
+    return is_numeric(kind) or is_text(kind) or logical_type(kind) == "datetime"
 
 
 def _rank(column: pa.ChunkedArray) -> Array:
