@@ -25,6 +25,7 @@ BINARY, MULTI, REGRESSION = {"y_col": "y"}, {"y_col": "grade"}, {"y_col": "spent
 TREES = [target | {"n_estimators": 5} for target in (BINARY, MULTI, REGRESSION)]
 BOOSTED = [*TREES, TREES[0] | {"x_cols": ["amount", "city"]}]
 TRAINERS = {
+    "compare_models": [BINARY | {"algorithms": ["logistic_regression", "naive_bayes"], "folds": 2}],
     "dbscan": [{}],
     "isolation_forest": [{"n_estimators": 5}],
     "kmeans": [{"n_clusters": 3}, {"n_clusters": 3, "mini_batch": True}],

@@ -137,6 +137,12 @@ function sortRuns(page: ExperimentPageView, key: string, limit: number, io: Io):
   return groups.flatMap((group) => group.slice(0, limit))
 }
 
+const doubtColumn = {
+  title: 'doubts',
+  value: ({ doubts = [] }: ExperimentView) => doubts.join(', '),
+  shrinksTo: 8,
+}
+
 function experimentTable(page: ExperimentPageView, { column, sort }: ExperimentFlags, io: Io): string {
   if (page.items.length === 0) return 'no runs'
   const usual = [...page.metrics.slice(0, 3), ...page.parameters.filter(({ differs }) => differs).slice(0, 2)]
@@ -155,7 +161,14 @@ function experimentTable(page: ExperimentPageView, { column, sort }: ExperimentF
       : { title: key, value, align: 'right' as const }
   })
   return renderTable<ExperimentView>(
-    [signColumn(io), { title: 'run', value: (run) => run.id }, dagColumn, ...columns, tagColumn],
+    [
+      signColumn(io),
+      { title: 'run', value: (run) => run.id },
+      dagColumn,
+      ...columns,
+      ...(page.items.some(({ doubts }) => doubts !== undefined) ? [doubtColumn] : []),
+      tagColumn,
+    ],
     page.items,
     io,
   )

@@ -1,6 +1,7 @@
 /** The choices that `celeriac train` makes for the user, and its advice afterwards. */
 import type { Client } from '@celeriac/client'
 import type { DatasetView, TaskView } from '@celeriac/contracts/http'
+import { isModelDoubt } from '@celeriac/core'
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { RemoteFlags } from '../cli.ts'
@@ -12,7 +13,7 @@ import type { Io } from '../io.ts'
 import { shellWord } from './new-file.ts'
 
 export interface TrainingRequest {
-  readonly algorithm: string | undefined
+  readonly algorithm: string | readonly string[] | undefined
   readonly target: string | undefined
   readonly params: Readonly<Record<string, unknown>>
   readonly [field: string]: unknown
@@ -64,7 +65,7 @@ export async function completeTraining(
   const { algorithm, params, stratify } = await chooseTraining(client, dataset, target)
   const holdsOut = split === undefined && evaluate !== false && target !== undefined
   report(
-    `training ${request.algorithm ?? algorithm} on ${dataset.name} (${dataset.rows ?? '?'} rows)${holdsOut ? '; a fifth of the rows is held out for the metrics' : ''}`,
+    `training ${[request.algorithm ?? algorithm].flat().join(', ')} on ${dataset.name} (${dataset.rows ?? '?'} rows)${holdsOut ? '; a fifth of the rows is held out for the metrics' : ''}`,
   )
   if (holdsOut && (dataset.rows ?? Infinity) < tinyRows)
     report('warning: with so few rows, the metrics are only a rough guide')
@@ -114,7 +115,15 @@ export async function adviseNextStep(client: Client, { result }: TaskView): Prom
   const { name, version } = result.model
   const predict = `next: celeriac predict ${shellWord(name)} --file NEW.csv`
   const { primary } = await client.getModelRoute(name)
-  if (primary?.version === version) return [predict]
+  const isDoubtful = result.warnings?.some(({ code }) => isModelDoubt(code)) === true
+  if (primary?.version === version)
+    return isDoubtful && version > 1
+      ? [
+          `warning: v${version} is doubtful, and now answers by default; --on-doubt hold keeps a sound version in service`,
+          predict,
+        ]
+      : [predict]
+  if (isDoubtful) return [`${predict} --version ${version}`]
   return [
     `warning: v${version} does not answer by default${primary === null ? '' : `; v${primary.version} still does. To replace a champion, train with --alias champion`}`,
     `${predict} --version ${version}`,

@@ -29,6 +29,8 @@ interface TrainFlags extends RemoteFlags {
   readonly algorithm?: string
   readonly dataset?: string
   readonly target?: string
+  readonly positive?: string
+  readonly onDoubt?: string
   readonly feature?: readonly string[]
   readonly param?: readonly string[]
   readonly transform?: readonly string[]
@@ -54,19 +56,25 @@ export const trainCommand: AddCommands = (program, cli) => {
   const train = defineClientCommand(program, 'train', { group: 'Data and models', json: 'submittedTask' })
     .description('train a model on a file or data set: split, preprocess, fit, evaluate, deploy')
     .firstScreen(1, 'train a model on your data')
-    .synonyms('fit')
-    .commonOptions('--target', '--deploy', '--algorithm', '--feature', '--split', '--param')
+    .synonyms('fit', 'automl')
+    .commonOptions('--target', '--positive', '--deploy', '--algorithm', '--feature', '--split', '--param')
     .examples(
       'celeriac train members.csv --target renewed --deploy renew',
-      'celeriac train --algorithm gbdt --dataset tumours --target diagnosis --split 0.2 --watch',
+      'celeriac train members.csv --target renewed --algorithm logistic_regression,hist_gbdt',
       'celeriac train --algorithm kmeans --dataset iris -p n_clusters=3 --deploy iris --alias champion',
     )
     .jsonWith('--watch', 'task', 'The finished task.')
     .jsonWith('<file>', 'task', 'The finished task.')
     .argument('[file]', 'table to upload and train on; implies --watch and --split 0.2')
-    .option('--algorithm <name>', 'training algorithm (default: chosen for the table)')
+    .option(
+      '--algorithm <name>',
+      'training algorithm, or several with commas to rank them (default: chosen for the table)',
+      (name: string, earlier: string | undefined) =>
+        earlier === undefined || earlier === name ? name : `${earlier},${name}`,
+    )
     .option('--dataset <name>', 'name or id of an uploaded data set, in place of a file')
     .option('--target <column>', 'target column to predict')
+    .option('--positive <label>', 'the outcome that matters (default: the rarer one, or 1, true or yes)')
     .option('--feature <column>', 'feature column; repeatable (default: all other columns)', collect)
     .option('-p, --param <name=value>', 'algorithm parameter, with a JSON or text value', collect)
     .addOption(
@@ -88,6 +96,12 @@ export const trainCommand: AddCommands = (program, cli) => {
       '--threshold <probability>',
       'the new version predicts the positive class at or above this',
       probability,
+    )
+    .addOption(
+      new Option(
+        '--on-doubt <action>',
+        'hold keeps a doubtful version from replacing a sound one (default: hold for several algorithms, else warn)',
+      ).choices(['hold', 'warn']),
     )
     .option('--name <name>', 'the DAG is called train-<name>')
     .option('--save <file>', 'write the DAG to this new file')
@@ -161,20 +175,28 @@ function trainBody(flags: TrainFlags): TrainingRequest {
   if (flags.alias !== undefined && flags.deploy === undefined) throw usageFault('--alias requires --deploy')
   if (flags.threshold !== undefined && flags.deploy === undefined)
     throw usageFault('--threshold requires --deploy')
+  if (flags.onDoubt !== undefined && flags.deploy === undefined)
+    throw usageFault('--on-doubt requires --deploy')
   const alias = flags.alias === undefined ? {} : { alias: flags.alias }
   return {
-    algorithm,
+    algorithm:
+      algorithm?.includes(',') === true ? algorithm.split(',').map((each) => each.trim()) : algorithm,
     target,
     features,
     transforms: transform === undefined ? undefined : transformsOf(transform),
     evaluate,
     name,
-    params: Object.fromEntries((flags.param ?? []).map(paramOf)),
+    params: {
+      ...Object.fromEntries((flags.param ?? []).map(paramOf)),
+      ...(flags.positive !== undefined && { pre_value: flags.positive }),
+    },
     split: flags.split === undefined ? undefined : splitOf(flags.split),
     group_col: flags.groupCol,
     time_col: flags.timeCol,
     deploy:
-      flags.deploy === undefined ? undefined : { name: flags.deploy, ...alias, threshold: flags.threshold },
+      flags.deploy === undefined
+        ? undefined
+        : { name: flags.deploy, ...alias, threshold: flags.threshold, on_doubt: flags.onDoubt },
   }
 }
 

@@ -9,6 +9,7 @@ import type { Io } from '../io.ts'
 import { readPlainName } from './algorithm-name.ts'
 import { localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
+import { describeImportance } from './ranking-lines.ts'
 import { renderTable } from './table.ts'
 import { teamColumn } from './team-column.ts'
 
@@ -30,7 +31,12 @@ export const modelTable = (models: readonly ModelView[], io: Io): string =>
   renderTable<ModelView>(
     [
       { title: 'model', value: (model) => model.name, shrinksTo: 20 },
-      { title: 'version', align: 'right', value: (model) => `${model.version}${holdMark(model)}` },
+      {
+        title: 'version',
+        align: 'right',
+        value: (model) =>
+          `${model.version}${holdMark(model)}${model.doubts === undefined ? '' : ' (doubtful)'}`,
+      },
       {
         title: 'aliases',
         value: ({ aliases, archived_at }) => (archived_at === null ? aliases.join(', ') : '(archived)'),
@@ -40,6 +46,12 @@ export const modelTable = (models: readonly ModelView[], io: Io): string =>
         title: 'served by',
         value: (model) =>
           runtimeOf(model) + (model.serving_check?.status === 'mismatch' ? ' (mismatch)' : ''),
+      },
+      {
+        title: 'algorithm',
+        value: ({ deployment }) => readPlainName(textOf(deployment['algorithm'])),
+        shrinksTo: 9,
+        isOptional: true,
       },
       { title: 'run', value: (model) => model.run_id, isOptional: true },
       { title: 'by', value: (model) => model.created_by ?? '', shrinksTo: 6, isOptional: true },
@@ -67,6 +79,8 @@ export function modelLines(model: ModelView): readonly string[] {
     ['parameters', pairs(deployment['params'])],
     ['threshold', textOf(model.threshold)],
     ['metrics', pairs(model.metrics)],
+    ...(model.doubts ?? []).map(({ message }) => ['doubt', oneLine(message)] as const),
+    ['relies on', describeImportance(model.important_columns ?? [])],
     ['data', textOf(deployment['data_hash'])],
     ['libraries', pairs(deployment['library_versions'])],
     ['inputs', inputsOf(model.signature)],

@@ -4,6 +4,7 @@ import { algorithmColumn } from './algorithm-name.ts'
 import { baselineSentence } from './baseline-sentence.ts'
 import { cellText } from './cell-text.ts'
 import { oneLine } from './legible.ts'
+import { rankingLines } from './ranking-lines.ts'
 import { warningLine } from './run-table.ts'
 import { signColumn, stateColumn } from './state-style.ts'
 import { renderTable } from './table.ts'
@@ -37,6 +38,7 @@ export function* taskLines(task: TaskView, io: Io): Generator<string> {
 export function* endLines({ result, error }: TaskView, io: Io): Generator<string> {
   if (error !== null) yield `${io.paint('red', error.code)}: ${oneLine(error.message)}`
   if (result === null) return
+  if (result.ranking !== undefined) yield* rankingLines(result.ranking, io)
   if (result.model !== null) yield `model ${result.model.name} v${result.model.version}`
   for (const [name, value] of Object.entries(result.metrics)) yield `${name} = ${cellText(value)}`
   const sentence = baselineSentence(result.metrics)

@@ -76,6 +76,11 @@ export const operatorFor = <T extends { readonly state: OperatorTaskState }>(
 export const runFor = (headers: IncomingHttpHeaders, run: RunView): RunView => ({
   ...run,
   operators: run.operators.map((operator) => operatorFor(headers, operator)),
+  // Earlier clients would reject the whole run over this reason.
+  ...(run.held_versions !== undefined &&
+    Number(headers[apiRevisionHeader]) < 4 && {
+      held_versions: run.held_versions.filter(({ reason }) => reason !== 'doubtful'),
+    }),
 })
 
 export function countsFor(headers: IncomingHttpHeaders, counts: ItemCounts): ItemCounts {

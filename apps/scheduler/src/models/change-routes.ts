@@ -275,7 +275,13 @@ async function switchModel(
   modelChanged(summary.name)
   const found =
     favoured === undefined ? null : await store.findModelVersion({ name: summary.name, version: favoured })
-  if (found !== null) warnings.push(...describeMismatches(found))
+  if (found !== null)
+    warnings.push(
+      ...describeMismatches(found),
+      ...(modelView(found).doubts ?? []).map(
+        ({ message }) => `version ${found.version} is doubtful: ${message}`,
+      ),
+    )
   const primary =
     request.alias === null ? (await store.findModelRoute(summary.name))?.primary.version : undefined
   if (primary !== undefined && [summary.canary?.version, summary.shadow?.version].includes(primary))

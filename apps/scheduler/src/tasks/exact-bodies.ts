@@ -19,7 +19,7 @@ export function withExactArguments<Body extends GivenArguments>(body: Body, text
 }
 
 /** As in a document, the parameters of a trainer take no long integers. */
-export function withTrainingForm<Body extends Omit<TrainBody, 'dataset'>>(
+export function withTrainingForm<Body extends Omit<TrainBody, 'dataset' | 'algorithm'>>(
   body: Body,
   text: string,
 ): Body & { readonly form: ValueForm } {

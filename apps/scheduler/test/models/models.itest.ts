@@ -60,6 +60,27 @@ test('a version that failed its serving check does not displace a sound one, and
   expect((await send('POST', at('checked', '/promote'), { version: 1 })).body).not.toHaveProperty('warnings')
 })
 
+test('a doubtful version shows its doubt, and is held only if it asks and would replace a sound one', async () => {
+  const doubts = [{ code: 'leaking_feature', message: 'delay gives the label away' }]
+  const sound = { name: 'late', alias: 'candidate', on_doubt: 'hold' }
+  const serves = async () => (await send('GET', at('late', '/route'))).body.primary.version
+  await deploy({ ...sound, doubts })
+  await deploy({ ...sound, doubts })
+  expect(await serves()).toBe(2)
+  await deploy(sound)
+  const { runId } = await deploy({ ...sound, doubts, alias: 'champion' })
+  expect(await serves()).toBe(3)
+  expect((await send('GET', at('late', '/versions/4'))).body).toMatchObject({ aliases: [], doubts })
+  expect((await send('GET', `/api/v1/runs/${runId}`)).body.held_versions).toMatchObject([
+    { reason: 'doubtful' },
+  ])
+  await deploy({ name: 'late', alias: 'candidate', doubts })
+  expect(await serves()).toBe(5)
+  expect((await send('POST', at('late', '/promote'), { version: 4 })).body.warnings).toEqual([
+    'version 4 is doubtful: delay gives the label away',
+  ])
+})
+
 test('a model that has only held versions has no route and scores no batch until one is promoted', async () => {
   await deploy({ name: 'tried', alias: null, held: { alias: 'champion', reason: 'draft' } })
   expect((await send('POST', at('tried', '/batch-predict'), { dataset: 1 })).body).toMatchObject({

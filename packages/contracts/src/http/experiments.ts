@@ -49,6 +49,10 @@ export type ExperimentsQuery = z.output<typeof experimentsQuerySchema>
 
 const experimentSchema = runSummarySchema.omit({ operator_counts: true, cached_operators: true }).extend({
   is_training: z.literal(true).optional().describe('Present for a run of the DAG of a training.'),
+  doubts: z
+    .array(z.string())
+    .optional()
+    .describe('Codes of the warnings that make its scores doubtful. Absent if there are none.'),
   note: z.string().nullable(),
   commit: z.string().optional().describe('The git commit that its DAG version was published from.'),
   models: z

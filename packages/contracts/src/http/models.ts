@@ -12,6 +12,8 @@ import {
   textSchema,
   thresholdSchema,
 } from './common.ts'
+import { operatorWarningSchema } from '../operator-warning.ts'
+import { importantColumnsSchema } from './ranking.ts'
 import { named } from './schema-registry.ts'
 import { ownerField, teamFilter } from './teams.ts'
 import { datasetReferenceSchema } from './datasets.ts'
@@ -68,6 +70,11 @@ export const modelSchema = named(
     serving_check: servingCheckSchema
       .optional()
       .describe('Whether raw rows get the same scores as in the DAG. Absent if the version was not checked.'),
+    doubts: z
+      .array(operatorWarningSchema)
+      .optional()
+      .describe('Reasons to distrust its metrics, from training and evaluation. Absent if there are none.'),
+    important_columns: importantColumnsSchema.optional(),
     deployment: jsonObjectSchema.describe(
       'What the deploying operator reported: all of the above, parameters, data hash, library versions.',
     ),

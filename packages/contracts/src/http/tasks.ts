@@ -2,6 +2,7 @@ import { operatorTaskStates } from '@celeriac/core'
 import { z } from 'zod'
 import { operatorWarningSchema } from '../operator-warning.ts'
 import { instantSchema, jsonObjectSchema } from './common.ts'
+import { rankingSchema } from './ranking.ts'
 import { artifactSchema, logPageSchema, logsQuerySchema } from './runs.ts'
 import { named } from './schema-registry.ts'
 
@@ -77,6 +78,7 @@ export const taskResultViewSchema = named(
       .describe(
         'Training and evaluation metrics. If both have the same name, the evaluation metric takes precedence.',
       ),
+    ranking: rankingSchema.exactOptional().describe('Present if the run compared algorithms.'),
     outputs: z.array(artifactAtSchema).describe('Outputs of the last stages, and models.'),
     positive_label: z.string().optional().describe('The label that precision, recall, F1 and AP measure.'),
     warnings: z

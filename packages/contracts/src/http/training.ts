@@ -67,9 +67,19 @@ const transformSchema = z.union([
 export const trainBodySchema = named(
   'TrainBody',
   z.strictObject({
-    algorithm: textSchema(200).describe('Name of a trainer, see `GET /algorithms`.'),
+    algorithm: z
+      .union([textSchema(200), z.array(textSchema(200)).min(1).max(12)], {
+        error: 'must be the name of a trainer, or a list of 1 to 12 names',
+      })
+      .describe(
+        'Name of a trainer, see `GET /algorithms`. A list is ranked by `compare_models`, and only the best is evaluated and deployed.',
+      ),
     dataset: datasetReferenceSchema,
-    params: jsonObjectSchema.default({}).describe('Parameters of the trainer.'),
+    params: jsonObjectSchema
+      .default({})
+      .describe(
+        'Parameters of the trainer, or for a list those of `compare_models`. `positive` names the outcome that matters.',
+      ),
     target: columnNameSchema.optional().describe('The column to predict, for supervised trainers.'),
     features: z
       .array(columnNameSchema)
@@ -111,6 +121,12 @@ export const trainBodySchema = named(
         alias: textSchema(100).optional().describe('Default: that of the deploying operator, `candidate`.'),
         description: proseSchema(2_000).optional(),
         threshold: thresholdSchema.optional(),
+        on_doubt: z
+          .enum(['hold', 'warn'])
+          .optional()
+          .describe(
+            '`hold`: a doubtful version does not replace a sound one. Default: `hold` for a list of algorithms, else `warn`.',
+          ),
       })
       .optional()
       .describe('Registers the model as a new version.'),
@@ -119,8 +135,11 @@ export const trainBodySchema = named(
       .describe('The DAG is called `train-<name>`. Default: the name of the model, else the algorithm.'),
   }),
 )
-/** The request once the name of its data set has been resolved. */
-export type TrainBody = z.output<typeof trainBodySchema> & { dataset: number }
+/** The request once the name of its data set and any list of algorithms have been resolved. */
+export type TrainBody = Omit<z.output<typeof trainBodySchema>, 'algorithm'> & {
+  algorithm: string
+  dataset: number
+}
 
 export const batchPredictBodySchema = named(
   'BatchPredictBody',

@@ -134,6 +134,8 @@ export const warningCodes = {
     evaluated_on_training_rows: 'The model was trained on some evaluated rows. Evaluate only held-out rows.',
     columns_left_out:
       'A pandas index or a date is not used as a feature. Name the index in `x_cols`, or convert dates with `date_parts`.',
+    algorithm_not_ranked:
+      'One algorithm of a comparison failed, so the ranking lacks it. Fix the cause that the message names, or take it off the list.',
     rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
   },
   Verdicts: verdicts,

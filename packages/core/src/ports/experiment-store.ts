@@ -26,6 +26,7 @@ export interface RunOutcome {
     readonly operator: PlanOperator
     readonly metrics: JsonObject
     readonly positiveLabel?: string
+    readonly warningCodes?: readonly string[]
   }[]
   readonly operatorCount: number
   /** The git commit that its DAG version was published from. */

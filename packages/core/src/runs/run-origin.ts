@@ -44,7 +44,7 @@ export interface Replacement {
 }
 
 /** Why a model version was registered without its alias, and is not served by default. */
-export const holdReasons = ['backfill', 'draft', 'older_due_time', 'serving_mismatch'] as const
+export const holdReasons = ['backfill', 'draft', 'older_due_time', 'serving_mismatch', 'doubtful'] as const
 export type HoldReason = (typeof holdReasons)[number]
 
 /** The values that a document can read besides the times of its run. */

@@ -11,6 +11,7 @@
  * - a run is final exactly when all of its tasks are.
  * The caller applies the result to its copy with `applyAdvance` before it feeds the next event of the same run.
  */
+import { settleDoubts } from '../models/model-doubts.ts'
 import type { AdvanceContext } from './advance-context.ts'
 import { unquoteVerdict } from '../encoding/condition-text.ts'
 import { withBase } from '../runs/dataset-trail.ts'
@@ -238,6 +239,10 @@ function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent,
   if (forEach !== undefined) result = collectItems(draft, task, result)
   if (condition !== undefined && result.skipped !== undefined)
     result = { ...result, skipped: unquoteVerdict(result.skipped) }
+  result = settleDoubts(result, (id) => {
+    const origin = draft.run.plan.operators.find((each) => each.id === id)
+    return origin && { ...origin, sensitivity: draft.task(origin.ordinal).sensitivity ?? origin.sensitivity }
+  })
   draft.finish(task, result.skipped === undefined ? 'succeeded' : 'skipped', {
     result,
     worker: event.worker ?? task.worker,

@@ -21,7 +21,8 @@ const outcomes: Statement = {
     select ${runHeadColumns}, v.operator_count, v.origin ->> 'commit' as git_commit,
       (
         select coalesce(jsonb_object_agg(t.ordinal, jsonb_build_array(
-          t.result -> 'metrics', t.result -> 'values' ->> 'positive_label'
+          t.result -> 'metrics', t.result -> 'values' ->> 'positive_label',
+          jsonb_path_query_array(t.result, '$.warnings[*].code')
         )), '{}') from operator_tasks t
         where t.run_id = r.id and t.ordinal >= v.operator_count - $2 and t.ordinal < v.operator_count
           and t.state = 'succeeded'
@@ -40,7 +41,14 @@ interface OutcomeRow extends RunHeadRow, Pick<RunOutcome, 'models'> {
   readonly operator_count: number
   readonly git_commit: string | null
   readonly metrics: Readonly<
-    Record<string, readonly [metrics: JsonObject | null, positiveLabel: string | null]>
+    Record<
+      string,
+      readonly [
+        metrics: JsonObject | null,
+        positiveLabel: string | null,
+        warningCodes: readonly string[] | null,
+      ]
+    >
   >
 }
 
@@ -76,8 +84,13 @@ export const findRunOutcomes: Operation<'findRunOutcomes'> = async (database, { 
   const toOutcome = (row: OutcomeRow): RunOutcome => ({
     head: toRunHead(row),
     operators: (plans.get(`${row.dag_id}/${row.dag_version}`) ?? []).map((operator) => {
-      const [metrics, positiveLabel = null] = row.metrics[operator.ordinal] ?? []
-      return { operator, metrics: metrics ?? {}, ...(positiveLabel !== null && { positiveLabel }) }
+      const [metrics, positiveLabel = null, warningCodes] = row.metrics[operator.ordinal] ?? []
+      return {
+        operator,
+        metrics: metrics ?? {},
+        ...(positiveLabel !== null && { positiveLabel }),
+        ...(warningCodes?.length ? { warningCodes } : {}),
+      }
     }),
     operatorCount: row.operator_count,
     ...(row.git_commit !== null && { commit: row.git_commit }),

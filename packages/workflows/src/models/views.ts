@@ -20,6 +20,8 @@ import { isoOf } from '@celeriac/runtime'
 export function modelView(model: ModelVersionRecord): ModelView {
   const { metrics, signature, serving, threshold } = model.deployment
   const check = modelSchema.shape.serving_check.safeParse(model.deployment['serving_check']).data
+  const doubts = modelSchema.shape.doubts.safeParse(model.deployment['doubts']).data ?? []
+  const important = modelSchema.shape.important_columns.safeParse(model.deployment['important_columns']).data
   return {
     name: model.name,
     version: model.version,
@@ -34,6 +36,8 @@ export function modelView(model: ModelVersionRecord): ModelView {
     ...(typeof threshold === 'number' && { threshold }),
     serving: objectOf(serving),
     ...(check !== undefined && { serving_check: check }),
+    ...(doubts.length > 0 && { doubts }),
+    ...(important !== undefined && { important_columns: important }),
     deployment: model.deployment,
     created_at: isoOf(model.createdAt),
     created_by: model.createdBy,

@@ -1,6 +1,6 @@
 /** The table of experiments: runs with a column for each metric, and for each parameter that tells them apart. */
 import type { ExperimentPageView, ExperimentsQuery, ExperimentView } from '@celeriac/contracts'
-import { shownContext, type RunOutcome, type Store } from '@celeriac/core'
+import { isModelDoubt, shownContext, type RunOutcome, type Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import { collectMetrics, collectParameters } from './experiment-columns.ts'
 import { findRuns, listedRunView } from './list-runs.ts'
@@ -65,11 +65,15 @@ async function readBatch(query: ExperimentsQuery, store: Store) {
     // Retention may have deleted the run since it was listed.
     if (outcome === undefined) return []
     const leftOut = outcome.operatorCount - outcome.operators.length
+    const doubts = new Set(
+      outcome.operators.flatMap(({ warningCodes = [] }) => warningCodes.filter(isModelDoubt)),
+    )
     const view = {
       ...listedRunView(run, annotations.get(run.id)),
       ...(isTraining(run.dagName, outcome) && { is_training: true as const }),
       note: annotations.get(run.id)?.note?.text ?? null,
       models: outcome.models,
+      ...(doubts.size > 0 && { doubts: [...doubts] }),
       ...(outcome.commit !== undefined && { commit: outcome.commit }),
       ...(leftOut > 0 && { operators_left_out: leftOut }),
     }

@@ -1,4 +1,4 @@
-import type { TaskResultView, TaskStageView, TaskView } from '@celeriac/contracts'
+import { rankingSchema, type TaskResultView, type TaskStageView, type TaskView } from '@celeriac/contracts'
 import {
   dependsOnLabel,
   isFinalRunState,
@@ -8,7 +8,7 @@ import {
   type RunRecord,
   type Store,
 } from '@celeriac/core'
-import type { AlgorithmCatalog } from '@celeriac/dag'
+import { comparisonAlgorithm, type AlgorithmCatalog } from '@celeriac/dag'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { stageStateOf, taskStatus } from './task-status.ts'
 
@@ -99,10 +99,20 @@ async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultV
     model: await modelOf(run, deps),
     metrics,
     ...(typeof positive === 'string' && { positive_label: positive }),
+    ...readRanking(run),
     outputs,
     ...(warnings.length > 0 && { warnings }),
     value: null,
   }
+}
+
+function readRanking({ plan, tasks }: RunRecord): Pick<TaskResultView, 'ranking'> {
+  const operator = plan.operators.findLast(({ algoName }) => algoName === comparisonAlgorithm)
+  const result = operator && tasks[operator.ordinal]?.result
+  // A sensitive operator has no metrics here, so its ranking stays hidden too.
+  if (Object.keys(result?.metrics ?? {}).length === 0) return {}
+  const ranking = rankingSchema.safeParse(result?.values?.['ranking']).data
+  return ranking === undefined ? {} : { ranking }
 }
 
 /** The version that the run registered last: of a stage that ran again, that of its last attempt. */

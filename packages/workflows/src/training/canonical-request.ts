@@ -18,7 +18,16 @@ export interface CanonicalRequest {
   readonly respell: (problem: ProblemView) => ProblemView
 }
 
-export function canonicalRequest(given: TrainBody, algorithms: AlgorithmCatalog): CanonicalRequest {
+export type GivenTrainBody = Omit<TrainBody, 'algorithm'> & { readonly algorithm: string | readonly string[] }
+
+/** A list of algorithms is short for `compare_models`. */
+const expandList = ({ algorithm, ...body }: GivenTrainBody): TrainBody =>
+  typeof algorithm === 'string'
+    ? { ...body, algorithm }
+    : { ...body, algorithm: 'compare_models', params: { ...body.params, algorithms: [...algorithm] } }
+
+export function canonicalRequest(request: GivenTrainBody, algorithms: AlgorithmCatalog): CanonicalRequest {
+  const given = expandList(request)
   const problems: ProblemView[] = []
   const words = new Map<string, string>()
   const paths = new Map<string, string>()

@@ -1,9 +1,15 @@
 /** A training request against what is installed and what the data set has. Pure; finds all problems at once. */
 import { findIndexColumns, type ProblemView, type TrainBody } from '@celeriac/contracts'
 import type { DatasetColumn, JsonObject } from '@celeriac/core'
-import { suggestAlgorithm, type AlgorithmCatalog, type AlgorithmManifest } from '@celeriac/dag'
+import {
+  comparisonAlgorithm,
+  isNumeric,
+  suggestAlgorithm,
+  type AlgorithmCatalog,
+  type AlgorithmManifest,
+} from '@celeriac/dag'
 import { nearestName } from '@celeriac/dag/names'
-import { isNumeric } from './column-kinds.ts'
+import { checkComparison } from './check-comparison.ts'
 import { checkHoldOutTypes, readHoldOut, type HoldOut } from './hold-out.ts'
 import { namedTransforms, transformOf, withEncodedFeatures } from './named-transforms.ts'
 import {
@@ -55,6 +61,8 @@ export function checkTraining(
     checkHoldOutTypes(holdOut, columns, report)
   }
   if (trainer !== null) checkParams(trainer, params, (name) => pathOfParam(name, body), report)
+  const isComparison = trainer?.algo_name === comparisonAlgorithm
+  if (isComparison) checkComparison(params, algorithms, report)
   for (const [index, { algorithm, params: given }] of transforms.entries()) {
     const manifest = algorithms.get(algorithm)
     if (manifest === undefined)
@@ -84,7 +92,7 @@ export function checkTraining(
     dropsUnlabelled:
       trainer.executor !== 'local' && columns.some(({ name, nulls }) => name === target && nulls !== 0),
     evaluation,
-    deploy: body.deploy,
+    deploy: body.deploy && { ...(isComparison && { on_doubt: 'hold' }), ...body.deploy },
     name: body.name ?? body.deploy?.name ?? trainer.algo_name.replace(/^algo_(local_)?/, ''),
   }
   return { training: withEncodedFeatures(training, columns), warnings }

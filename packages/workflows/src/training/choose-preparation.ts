@@ -1,18 +1,20 @@
 /** Chooses the steps in front of a trainer by the kinds of its features. The steps are fitted later, on the training rows. */
-import type { ProblemView, TrainBody, TrainTransform } from '@celeriac/contracts'
-import type { DatasetColumn, DatasetRecord, JsonObject } from '@celeriac/core'
-import type { CheckedTraining } from './check-training.ts'
+import type { ProblemView, TrainBody } from '@celeriac/contracts'
+import type { DatasetColumn, DatasetRecord } from '@celeriac/core'
 import {
-  type ColumnKind,
+  type AlgorithmCatalog,
+  type ColumnSample,
   type Feature,
   isNumeric,
-  mostCategories,
-  type Sample,
+  needsOf,
+  planPreparation,
+  selectFeatures,
+  type TrainerNeed,
   withKinds,
-} from './column-kinds.ts'
+} from '@celeriac/dag'
+import type { CheckedTraining } from './check-training.ts'
 import { splitColumns } from './hold-out.ts'
-import { needsOf } from './trainer-needs.ts'
-import { labelsOf, namesIn, type Training, type TrainingTransform } from './training.ts'
+import { labelsOf, namesIn, type Training } from './training.ts'
 import { listOf } from './training-columns.ts'
 import { problemOf } from './training-problems.ts'
 
@@ -20,22 +22,17 @@ export interface Preparing {
   readonly body: TrainBody
   readonly training: Training
   readonly dataset: Pick<DatasetRecord, 'columns' | 'rows'>
-}
-
-const unfit: Partial<Record<ColumnKind, string>> = {
-  id: 'most values differ, as ids do',
-  free_text: 'free text',
-  empty: 'no values',
+  readonly algorithms: AlgorithmCatalog
 }
 
 /** The training with the steps that it needs. The sample is read only when there is something to choose. */
 export async function choosePreparation(
-  { body, training, dataset }: Preparing,
-  readSample: () => Promise<Sample>,
+  { body, training, dataset, algorithms }: Preparing,
+  readSample: () => Promise<ColumnSample>,
 ): Promise<CheckedTraining> {
   if (Array.isArray(body.transforms)) return { training, warnings: [] }
   const candidates = candidatesOf(training, dataset.columns)
-  const { takes, isPrepared } = needsOf(training)
+  const { takes, isPrepared } = needsOf(training, algorithms)
   if (body.transforms === undefined) {
     if (isPrepared === 'if_asked') return { training, warnings: [] }
     if (
@@ -49,12 +46,11 @@ export async function choosePreparation(
     ...namesIn(body.params['x_cols']),
     ...namesIn(body.params['categorical_cols']),
   ])
-  const reasons = takes === 'bins' ? { ...unfit, many_categories: 'too many values for a bin each' } : unfit
-  const isLeftOut = ({ name, kind }: Feature): boolean =>
-    kind === 'empty' || (kind in reasons && !named.has(name))
-  const all = withKinds(candidates, dataset.rows, await readSample())
-  const features = all.filter((feature) => !isLeftOut(feature))
-  const leftOut = all.filter(isLeftOut).map(({ name, kind }) => `${name} (${reasons[kind]})`)
+  const { features, leftOut } = selectFeatures(
+    withKinds(candidates, dataset.rows, await readSample()),
+    takes,
+    named,
+  )
   const advice = 'name the columns to learn from in features (--feature)'
   const about = { path: 'features', suggestion: null }
   if (features.length === 0) {
@@ -63,7 +59,7 @@ export async function choosePreparation(
   }
   const message = `not used as features: ${listOf(leftOut)}; to choose otherwise, ${advice}`
   return {
-    training: prepared(withLeanSolver(training, dataset.rows), features, dataset.columns),
+    training: prepared(withLeanSolver(training, dataset.rows), features, dataset.columns, takes),
     warnings:
       leftOut.length === 0 ? [] : [problemOf('warning', { ...about, code: 'columns_left_out', message })],
   }
@@ -101,6 +97,7 @@ function prepared(
   training: Training,
   features: readonly Feature[],
   columns: readonly DatasetColumn[],
+  takes: TrainerNeed,
 ): Training {
   const { split, evaluation } = training
   const learnt = new Set([...features.map(({ name }) => name), ...labelsOf(training)])
@@ -114,53 +111,6 @@ function prepared(
     params,
     columns: read.length === columns.length ? null : read,
     withheld,
-    transforms: stepsFor(training, features, [...labelsOf(training), ...withheld]),
+    transforms: planPreparation({ ...training, takes }, features, [...labelsOf(training), ...withheld]),
   }
 }
-
-/** A step that would have nothing to do is left out, because each one writes the table again. */
-function stepsFor(
-  training: Training,
-  features: readonly Feature[],
-  untouched: readonly string[],
-): TrainingTransform[] {
-  const { takes } = needsOf(training)
-  const namesOf = (isWanted: (feature: Feature) => boolean): string[] =>
-    features.filter(isWanted).map(({ name }) => name)
-  const dates = namesOf(({ kind }) => kind === 'date')
-  const texts = namesOf(({ kind }) => kind === 'free_text')
-  const categories = namesOf(({ type, kind }) => type === 'string' && kind !== 'free_text')
-  const numbers = features.filter(({ type }) => type !== 'string')
-  const takesNumbers = takes === 'scaled' || takes === 'numbers'
-  const steps: TrainingTransform[] = []
-  const add = (type: TrainTransform, params: JsonObject): void =>
-    void steps.push({ type, algorithm: `algo_local_${type}`, params })
-
-  if (dates.length > 0) {
-    const hasTime = features.some(({ type }) => type === 'datetime')
-    add('date_parts', {
-      columns: dates,
-      parts: ['year', 'month', 'day_of_week', ...(hasTime ? ['hour'] : [])],
-    })
-  }
-  // A missing category is not filled: that it is missing often tells something, and it gets the row of zeros.
-  if (takesNumbers && numbers.some(({ nulls }) => nulls !== 0))
-    add('fill_missing', allBut([...untouched, ...categories, ...texts]))
-  // Scaling comes before encoding, so that a rare category does not become a huge number.
-  if (takes === 'scaled' && numbers.length > 0) add('standardize', allBut(untouched))
-  if (takesNumbers && categories.length > 0)
-    add('one_hot', { columns: categories, max_values: mostCategories, keep_frequent: true })
-  if (texts.length > 0) add('tfidf', { columns: texts })
-  if (takes === 'bins') {
-    const { pre_value: positive } = training.params
-    const others = untouched.filter((name) => name !== training.target)
-    add('binning', {
-      y_col: training.target,
-      ...(positive !== undefined && { pre_value: positive }),
-      ...allBut(others),
-    })
-  }
-  return steps
-}
-
-const allBut = (names: readonly string[]): JsonObject => (names.length === 0 ? {} : { exclude: [...names] })

@@ -6,15 +6,14 @@ import {
   type JsonValue,
   type ValueForm,
 } from '@celeriac/core'
-import type { TrainBody } from '@celeriac/contracts'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import { isDeepStrictEqual } from 'node:util'
 import { isBuiltinAlgorithm } from '../dags/builtin-algorithms.ts'
-import { canonicalRequest } from './canonical-request.ts'
+import { canonicalRequest, type GivenTrainBody } from './canonical-request.ts'
 import type { Training } from './training.ts'
 
 /** A request with the form that its JSON text had. */
-export type ExactTrainBody = TrainBody & { readonly form?: ValueForm | undefined }
+export type ExactTrainBody = GivenTrainBody & { readonly form?: ValueForm | undefined }
 
 /** The checks work on plain JSON. This puts the request's floats and key order back before the document is written. */
 export function withExactParams(
@@ -23,7 +22,7 @@ export function withExactParams(
   algorithms: AlgorithmCatalog,
 ): Training {
   const { body } = canonicalRequest(
-    decodeExact({ value: given as JsonObject, form }) as TrainBody,
+    decodeExact({ value: given as JsonObject, form }) as GivenTrainBody,
     algorithms,
   )
   const restore = (algorithm: string, params: JsonObject, step: unknown): JsonObject => {

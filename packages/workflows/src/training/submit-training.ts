@@ -1,4 +1,4 @@
-import type { ProblemView, SubmittedTaskView } from '@celeriac/contracts'
+import type { DatasetPreviewView, ProblemView, SubmittedTaskView, TrainBody } from '@celeriac/contracts'
 import { AppError, isAppError, type DatasetRecord } from '@celeriac/core'
 import { dumpDagDocument } from '@celeriac/dag'
 import { isoOf } from '@celeriac/runtime'
@@ -9,9 +9,9 @@ import { datasetPreviews } from './dataset-previews.ts'
 import { canonicalRequest } from './canonical-request.ts'
 import { withExactParams, type ExactTrainBody } from './exact-params.ts'
 import { type MadeDocument, plainDocument } from './plain-document.ts'
-import { checkTraining } from './check-training.ts'
+import { checkTraining, type CheckedTraining } from './check-training.ts'
 import { choosePreparation } from './choose-preparation.ts'
-import type { Sample } from './column-kinds.ts'
+import { choosePositive } from './choose-positive.ts'
 import { taskStatus } from '../tasks/task-status.ts'
 import { stagesOf } from '../tasks/task-view.ts'
 import { trainDocument, trainSource } from './train-document.ts'
@@ -34,12 +34,15 @@ export async function submitTraining(
   const { body, problems, respell } = canonicalRequest(given, deps.algorithms)
   if (problems.length > 0) throw trainingInvalid(problems)
   const [dataset] = await deps.store.findDatasets([body.dataset])
-  const checked = checkTraining(body, dataset?.columns ?? null, deps.algorithms)
+  const checked = await checkWithPositive(body, dataset, deps)
   if ('problems' in checked) throw trainingInvalid(checked.problems.map(respell))
   const chosen =
     dataset === undefined
       ? checked
-      : await choosePreparation({ body, training: checked.training, dataset }, () => sampleOf(dataset))
+      : await choosePreparation(
+          { body, training: checked.training, dataset, algorithms: deps.algorithms },
+          () => sampleOf(dataset),
+        )
   if ('problems' in chosen) throw trainingInvalid(chosen.problems.map(respell))
   const training = withExactParams(chosen.training, given, deps.algorithms)
   const made = trainDocument(training, deps.algorithms)
@@ -51,13 +54,32 @@ export async function submitTraining(
   return { ...task, dag_source: trainSource(training, deps.algorithms) }
 }
 
+async function checkWithPositive(
+  body: TrainBody,
+  dataset: DatasetRecord | undefined,
+  { algorithms, store }: SubmissionDeps,
+): Promise<CheckedTraining> {
+  const checked = checkTraining(body, dataset?.columns ?? null, algorithms)
+  if ('problems' in checked || dataset === undefined) return checked
+  const { training, warnings } = checked
+  const positive = await choosePositive(body, training, {
+    readSample: () => sampleOf(dataset),
+    readServed: async () => body.deploy && (await store.findModelRoute(body.deploy.name))?.primary.deployment,
+  })
+  if (positive === null) return checked
+  return {
+    training: { ...training, params: { ...training.params, pre_value: positive.label } },
+    warnings: [...warnings, positive.notice],
+  }
+}
+
 /** Workers read some files that the scheduler cannot, such as Parquet with a rare compression. Then the types alone decide. */
-async function sampleOf(dataset: DatasetRecord): Promise<Sample> {
+async function sampleOf(dataset: DatasetRecord): Promise<DatasetPreviewView> {
   try {
     return await datasetPreviews.of(dataset)
   } catch (error) {
     if (isAppError(error) && error.code === 'LIMIT_DOCUMENTS') throw error
-    return { sampled_rows: 0, columns: [] }
+    return { sampled_rows: 0, is_whole: false, columns: [], rows: [] }
   }
 }
 

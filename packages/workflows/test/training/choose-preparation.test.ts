@@ -1,13 +1,12 @@
 import { trainBodySchema } from '@celeriac/contracts'
 import type { DatasetColumn } from '@celeriac/core'
-import { dumpDagDocument, parseDagDocument } from '@celeriac/dag'
+import { dumpDagDocument, needsOf, parseDagDocument } from '@celeriac/dag'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 import { describeColumns } from '../../../tabular/src/preview/describe-columns.ts'
 import { checkTraining } from '../../src/training/check-training.ts'
 import { choosePreparation } from '../../src/training/choose-preparation.ts'
 import { trainDocument, trainSource } from '../../src/training/train-document.ts'
-import { needsOf } from '../../src/training/trainer-needs.ts'
 
 const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])
 const table: Record<string, [DatasetColumn['type'], (row: number) => string | number | null]> = {

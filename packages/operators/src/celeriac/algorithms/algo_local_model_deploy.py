@@ -29,6 +29,7 @@ from ..serving.declared_inputs import declare_inputs, merge_declared, observe_ga
 from ..serving.deployments import SAMPLE_CELLS, Deployment, write_deployment
 from ..serving.kept_tokens import find_kept_tokens
 from ..serving.model_preparation import read_raw_table, reading_steps
+from ..serving.model_review import review_model
 from ..steps.outside_files import watch_files
 from ..steps.probing import list_differences
 from ..storage.strict_json import dumps
@@ -61,6 +62,8 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     accepted, raw = signature(model, chain), read_raw_table(model)
     declare(ctx, model, accepted, raw)
     sample = sample_rows(ctx, model, chain, raw, accepted, sampler)
+    # The sampler keeps the rows of this small draw for the score reference, so the table is read once.
+    review = review_model(ctx, model, sampler)
     # The model's own libraries take precedence. Each step also keeps the versions that it runs with.
     stepped = [
         each.state.get("seal", {}).get("libraries", {}) | each.state["versions"]
@@ -100,7 +103,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         0, lambda place: written.append(write(ctx, place, model, chain, raw, lineage, sample, hash_files))
     )
     report = check_serving(*written[0], interpreter, model, chain, ctx.params["tolerance"])
-    checked: dict[str, Any] = {"serving_check": report}
+    checked: dict[str, Any] = {"serving_check": report, **review}
     if announce(ctx, report):
         checked |= {"alias": None, "held": {"alias": ctx.params["alias"], "reason": "serving_mismatch"}}
     ctx.deployment(description(ctx, uri, lineage | checked))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..context import Context
+from ..validation.rivals import list_rivals
 from ..validation.search_space import candidates
 from ..validation.trainer import Trainer
 
@@ -17,6 +18,11 @@ VALIDATING = (SEARCH, "algo_local_cross_validate")
 def reduce_effort(ctx: Context) -> dict[str, Any]:
     """The parameters for a brief run of the operator. Raises InvalidParams for any trial that a search would refuse."""
     reduced = _capped(ctx.params)
+    if ctx.algo_name == "algo_local_compare_models":
+        rivals, _ = list_rivals(ctx)
+        for rival in rivals.values():
+            rival.check({})
+        return reduced | {"params": {name: _capped(_list_defaults(rival)) for name, rival in rivals.items()}}
     if ctx.algo_name not in VALIDATING:
         return reduced
     trainer = Trainer(ctx)
@@ -24,11 +30,15 @@ def reduce_effort(ctx: Context) -> dict[str, Any]:
     trials = candidates(ctx, specs) if ctx.algo_name == SEARCH else [{}]
     for trial in trials:
         trainer.check(trial)
-    defaults = {name: specs[name]["default"] for name in CAPS if name in specs and name not in trials[0]}
+    defaults = {name: value for name, value in _list_defaults(trainer).items() if name not in trials[0]}
     reduced["params"] = _capped(defaults | ctx.params["params"])
     if ctx.algo_name == SEARCH:
         reduced |= {"method": "grid", "space": {name: [value] for name, value in _capped(trials[0]).items()}}
     return reduced
+
+
+def _list_defaults(trainer: Trainer) -> dict[str, Any]:
+    return {name: spec["default"] for name, spec in trainer.schema["properties"].items() if name in CAPS}
 
 
 def _capped(params: dict[str, Any]) -> dict[str, Any]:

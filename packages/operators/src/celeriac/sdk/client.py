@@ -80,7 +80,7 @@ class Client:
 
     def train(
         self,
-        algorithm: str,
+        algorithm: str | list[str],
         data: pd.DataFrame | Dataset | int | str,
         *,
         target: str | None = None,
@@ -94,6 +94,7 @@ class Client:
         """Starts a run that prepares the data, trains, evaluates on the share `test` and registers as `deploy`.
 
         `params` are the algorithm's. `options` are further fields of `POST /train`, such as `features` or `group_col`.
+        A list of algorithms is ranked by `compare_models`, and only the best is evaluated and registered.
         """
         stored = omit_none({"alias": alias, "threshold": threshold})
         if stored and deploy is None:

@@ -17,12 +17,13 @@ from ..manifests.plain_names import find_full_name
 from ..tabular.columns import is_numeric, numeric_names, require
 
 COLUMN_PARAMS = ("x_cols", "y_col", "pre_value", "weight_col")
+SELECTING = ("algo_local_param_search", "algo_local_compare_models")
 
 
 class Trainer:
     def __init__(self, ctx: Context) -> None:
         self._ctx = ctx
-        trainers = {each["algo_name"]: each for each in registry.manifests(include_hidden=True) if _trains(each)}
+        trainers = {each["algo_name"]: each for each in registry.manifests(include_hidden=True) if is_trainer(each)}
         # A parameter of the DAG may bring a plain name, which the plan could not resolve.
         self.name = find_full_name(ctx.params["algorithm"], trainers.values())
         if self.name not in trainers:
@@ -114,7 +115,7 @@ class Trainer:
         return [name for name in present if name not in others] if set(left_out) & set(present) else None
 
 
-def _trains(manifest: dict[str, Any]) -> bool:
+def is_trainer(manifest: dict[str, Any]) -> bool:
     is_local_trainer = manifest.get("category") == "train" and manifest.get("executor") == "local"
     gives_model = [port["type"] for port in manifest["outputs"][:1]] == ["Model"]
-    return is_local_trainer and gives_model and manifest["algo_name"] != "algo_local_param_search"
+    return is_local_trainer and gives_model and manifest["algo_name"] not in SELECTING

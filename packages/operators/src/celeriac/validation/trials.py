@@ -82,12 +82,21 @@ def run_trials(
     watch: Callable[[Outcome], None] | None = None,
 ) -> list[Trial]:
     """`watch` sees each fit as it ends, and stops all by raising."""
-    for candidate in candidates:
+    return run_on_folds(ctx, [(trainer, candidate) for candidate in candidates], watch)[0]
+
+
+def run_on_folds(
+    ctx: Context, candidates: list[tuple[Trainer, dict[str, Any]]], watch: Callable[[Outcome], None] | None = None
+) -> tuple[list[Trial], list[Fold]]:
+    """As `run_trials`, with a trainer for each candidate. All share the folds of the first."""
+    for trainer, candidate in candidates:
         trainer.check(candidate)
     total, done = total_steps(ctx, len(candidates)), itertools.count(1)
     ctx.progress(0, total, "preparing folds")
-    folds = _prepare_folds(ctx, trainer, lambda _: ctx.progress(next(done), total, "preparing folds", at_once=True))
-    fits = list(itertools.product(candidates, folds))
+    folds = _prepare_folds(
+        ctx, candidates[0][0], lambda _: ctx.progress(next(done), total, "preparing folds", at_once=True)
+    )
+    fits = [(*candidate, fold) for candidate in candidates for fold in folds]
 
     def heard(outcome: Outcome) -> None:
         step = next(done)
@@ -95,8 +104,8 @@ def run_trials(
         if watch is not None:
             watch(outcome)
 
-    outcomes = iter(parallel_map(lambda fit: _try(ctx, trainer, *fit), fits, usable_jobs(ctx.params["n_jobs"]), heard))
-    return [Trial(candidate, [next(outcomes) for _ in folds]) for candidate in candidates]
+    outcomes = iter(parallel_map(lambda fit: _try(ctx, *fit), fits, usable_jobs(ctx.params["n_jobs"]), heard))
+    return [Trial(candidate, [next(outcomes) for _ in folds]) for _, candidate in candidates], folds
 
 
 def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], None]) -> list[Fold]:

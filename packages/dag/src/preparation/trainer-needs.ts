@@ -1,4 +1,6 @@
-import { textOf, type Training } from './training.ts'
+import type { JsonObject } from '@celeriac/core'
+import type { AlgorithmCatalog } from '../manifest/algorithm-catalog.ts'
+import type { AlgorithmManifest } from '../manifest/manifest.ts'
 
 /**
  * What a trainer takes: numbers on one scale (lines and distances), numbers of any scale (trees), text and gaps as they
@@ -37,8 +39,35 @@ const builtIn = new Map<string, TrainerNeeds>([
 /** Somebody's own trainer may well want its text and gaps untouched. */
 const own: TrainerNeeds = { takes: 'scaled', isPrepared: 'if_asked' }
 
-/** A parameter search needs what the trainer that it tries needs. */
-export function needsOf({ trainer, params }: Pick<Training, 'trainer' | 'params'>): TrainerNeeds {
-  const tried = trainer.algo_name === 'algo_local_param_search' ? textOf(params['algorithm']) : null
-  return builtIn.get((tried ?? trainer.algo_name).replace(/^algo_(local|dc)_/, '')) ?? own
+export const comparisonAlgorithm = 'algo_local_compare_models'
+const validating: ReadonlySet<string> = new Set(['algo_local_param_search', 'algo_local_cross_validate'])
+
+export const canBeCompared = ({ algo_name: name, category, executor, params }: AlgorithmManifest): boolean =>
+  category === 'train' &&
+  executor === 'local' &&
+  'y_col' in params.properties &&
+  name !== comparisonAlgorithm &&
+  !validating.has(name)
+
+/** A table that meets one of these needs also meets those after it. */
+const strictestFirst = ['bins', 'scaled', 'numbers', 'anything'] as const
+
+/**
+ * A search needs what the trainer that it tries needs, and a comparison what the strictest of its trainers needs.
+ * `algorithms` resolves plain names among the parameters.
+ */
+export function needsOf(
+  {
+    trainer: { algo_name: name },
+    params,
+  }: { readonly trainer: AlgorithmManifest; readonly params: JsonObject },
+  algorithms?: Pick<AlgorithmCatalog, 'get'>,
+): TrainerNeeds {
+  const find = (given: unknown): TrainerNeeds => {
+    const full = typeof given === 'string' ? (algorithms?.get(given)?.algo_name ?? given) : ''
+    return builtIn.get(full.replace(/^algo_(local|dc)_/, '')) ?? own
+  }
+  if (name !== comparisonAlgorithm) return find(validating.has(name) ? params['algorithm'] : name)
+  const needed = new Set([params['algorithms']].flat().map((each) => find(each).takes))
+  return { takes: strictestFirst.find((each) => needed.has(each)) ?? 'scaled', isPrepared: 'always' }
 }

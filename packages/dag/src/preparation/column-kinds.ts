@@ -1,10 +1,18 @@
 /** What a column is to a model, judged by its type and by the first rows of the data set. */
-import type { DatasetPreviewView } from '@celeriac/contracts'
 import type { DatasetColumn } from '@celeriac/core'
 
 export type ColumnKind = 'number' | 'category' | 'many_categories' | 'date' | 'free_text' | 'id' | 'empty'
 
-export type Sample = Pick<DatasetPreviewView, 'sampled_rows' | 'columns'>
+export interface ColumnSample {
+  readonly sampled_rows: number
+  readonly columns: readonly {
+    readonly name: string
+    readonly nulls: number
+    readonly distinct: number
+    readonly top: readonly { readonly value: string }[]
+    readonly numbers: { readonly min: number; readonly max: number } | null
+  }[]
+}
 
 export interface Feature extends DatasetColumn {
   readonly kind: ColumnKind
@@ -20,7 +28,11 @@ export const isNumeric = ({ type }: DatasetColumn): boolean =>
   type === 'integer' || type === 'number' || type === 'boolean'
 
 /** @param rows of the whole data set, where they are known */
-export function withKinds(columns: readonly DatasetColumn[], rows: number | null, sample: Sample): Feature[] {
+export function withKinds(
+  columns: readonly DatasetColumn[],
+  rows: number | null,
+  sample: ColumnSample,
+): Feature[] {
   const seen = new Map(sample.columns.map((column) => [column.name, column]))
   return columns.map((column) => ({
     ...column,
@@ -33,7 +45,7 @@ export function withKinds(columns: readonly DatasetColumn[], rows: number | null
 
 function kindOf(
   column: DatasetColumn,
-  seen: Sample['columns'][number] | undefined,
+  seen: ColumnSample['columns'][number] | undefined,
   rows: number,
 ): ColumnKind {
   if (column.type === 'date' || column.type === 'datetime') return 'date'

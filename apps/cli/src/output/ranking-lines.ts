@@ -1,0 +1,38 @@
+import type { RankingView } from '@celeriac/contracts/http'
+import type { Io } from '../io.ts'
+import { oneLine } from './legible.ts'
+import { renderTable } from './table.ts'
+
+const standings = {
+  best: 'best',
+  within_noise: 'within noise of the best',
+  worse: 'worse',
+  better: 'better than every algorithm',
+  failed: 'failed',
+} as const
+
+const formatScore = (value: number | null): string =>
+  value === null ? '' : value !== 0 && Math.abs(value) < 1e-4 ? value.toExponential(2) : value.toFixed(4)
+
+export const describeImportance = (columns: RankingView['important_columns']): string =>
+  columns.map(({ column, share }) => `${oneLine(column)} ${Math.round(share * 100)} %`).join(', ')
+
+export function* rankingLines(
+  { metric, folds, entries, important_columns: columns }: RankingView,
+  io: Io,
+): Generator<string> {
+  yield `ranking on ${folds} folds of the training rows:`
+  yield renderTable<RankingView['entries'][number]>(
+    [
+      { title: 'algorithm', value: ({ algorithm }) => algorithm },
+      { title: metric, align: 'right', value: ({ score }) => formatScore(score) },
+      { title: '± (95 %)', align: 'right', value: ({ margin }) => formatScore(margin) },
+      { title: '', value: ({ standing }) => standings[standing] },
+    ],
+    entries,
+    io,
+  )
+  for (const { algorithm, error } of entries)
+    if (error !== undefined) yield oneLine(`${algorithm} failed: ${error}`)
+  if (columns.length > 0) yield `columns that matter: ${describeImportance(columns)}`
+}
