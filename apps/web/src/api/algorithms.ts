@@ -25,3 +25,13 @@ export function useAlgorithmName(): (manifest: AlgorithmManifest) => string {
 /** Whether the algorithms that need a compute platform can run in this installation. */
 export const useHasCluster = (): boolean =>
   useRead(requests.listAlgorithms({ all: true })).data?.has_compute_platform !== false
+
+/** The title of an algorithm by any of its names. An unknown name stays as it is. */
+export function useAlgorithmTitle(): (name: string) => string {
+  const algorithms = useAlgorithms()
+  const nameOf = useAlgorithmName()
+  return (name) => {
+    const manifest = algorithms.get(name)
+    return manifest === undefined ? name : nameOf(manifest)
+  }
+}

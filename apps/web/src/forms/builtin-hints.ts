@@ -35,6 +35,7 @@ const hints: readonly (readonly [RegExp, JsonObject])[] = [
     /^write_dataset\.id$/,
     { format: 'dataset-id', title: 'Or replace a data set', 'x-cn-title': '或替换现有数据集' },
   ],
+  [/^compare_models\.algorithms$/, { 'x-trainers': true, ...prominent }],
   [/^param_search\.(?:method|trials|metric)$/, prominent],
 ]
 

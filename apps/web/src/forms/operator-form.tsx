@@ -21,6 +21,7 @@ import { FormScopeContext, type FormScope } from './form-scope.ts'
 import { GuessNote } from './guess-note.tsx'
 import { ParamForm } from './param-form.tsx'
 import { showValue } from './param-kind.ts'
+import { PrepareFix } from './prepare-fix.tsx'
 import { referenceChoices, ReferenceChoicesContext } from './reference-choices.ts'
 import { TaskForm } from './task-form.tsx'
 import type { FaultsByField } from './use-faults.ts'
@@ -77,6 +78,7 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
             <fieldset disabled={scope.isOff} className={panel['fields']}>
               {needsWiring && inputs}
               <GuessNote />
+              <PrepareFix {...{ id, datasets }} />
               {taskName !== null && <TaskForm {...{ operator, faults }} onChange={changeSetting} />}
               {flow !== null && manifest !== undefined && (
                 <FlowForm {...shared} {...{ flow, manifest, params }} />

@@ -16,7 +16,7 @@ import { ModelSelect } from './model-select.tsx'
 import { kindOf, showValue, type ParamKind } from './param-kind.ts'
 import { anyTypes, isReference, readTyped, showTyped } from './read-typed.ts'
 import { ReferenceChoicesContext } from './reference-choices.ts'
-import { TrainerParams, TrainerSelect } from './trainer-fields.tsx'
+import { TrainerParams, TrainerSelect, TrainerToggles } from './trainer-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
 import { ValueInput } from './value-input.tsx'
 import type { ValueInputProps } from './value-props.ts'
@@ -132,6 +132,7 @@ function Control({
     return <ConnectionInput {...names} value={value ?? undefined} show={showValue} onChange={onChange} />
   const kind = kindOf(spec)
   if (kind === 'model') return <ModelSelect {...input} />
+  if (spec['x-trainers'] === true) return <TrainerToggles {...input} />
   if (kind === 'trainer') return <TrainerSelect {...input} />
   if (kind === 'trainerParams') return <TrainerParams {...input} onChangeOther={onChangeOther} />
   if (kind === 'dataset') {

@@ -1,9 +1,10 @@
 import type { JsonValue } from '@celeriac/core'
-import { createAlgorithmCatalog } from '@celeriac/dag'
+import { canBeCompared, createAlgorithmCatalog } from '@celeriac/dag'
 import { useContext, useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
+import { plainName } from '../api/algorithm-names.ts'
 import { useAlgorithmName } from '../api/algorithms.ts'
-import { isList, isObject, objectIn, textIn } from '../document/json.ts'
+import { isList, isObject, listIn, objectIn, textIn } from '../document/json.ts'
 import { ChoiceSelect } from './choice-inputs.tsx'
 import type { FieldFault } from './field-frame.tsx'
 import { FormScopeContext } from './form-scope.ts'
@@ -41,6 +42,35 @@ export function TrainerSelect({ names, value, onChange }: ValueInputProps) {
     }))
     .toSorted((a, b) => a.label.localeCompare(b.label))
   return <ChoiceSelect {...{ names, value, choices, onChange }} />
+}
+
+/** The trainers that a comparison ranks. */
+export function TrainerToggles({ label, value, onChange }: ValueInputProps) {
+  const { algorithms } = useContext(FormScopeContext)
+  const nameOf = useAlgorithmName()
+  const chosen = listIn(value)
+  return (
+    <div className={styles['toggles']} role="group" aria-label={label}>
+      {[...algorithms.values()].filter(canBeCompared).map((trainer) => {
+        const others = chosen.filter(
+          (name) => algorithms.get(showValue(name))?.algo_name !== trainer.algo_name,
+        )
+        const isOn = others.length < chosen.length
+        const next = isOn ? others : [...chosen, plainName(trainer)]
+        if (!isOn && (trainer.hidden || trainer.palette?.hidden)) return null
+        return (
+          <label key={trainer.algo_name}>
+            <input
+              type="checkbox"
+              checked={isOn}
+              onChange={() => onChange(next.length === 0 ? undefined : next)}
+            />
+            {nameOf(trainer)}
+          </label>
+        )
+      })}
+    </div>
+  )
 }
 
 interface TrainerParamsProps extends ValueInputProps {

@@ -1,6 +1,11 @@
 /** Describes the parameters of a trainer for the operators that run one: cross-validation and the parameter search. */
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import { canonicalParamName, type AlgorithmManifest, type ParamSpec } from '@celeriac/dag'
+import {
+  canonicalParamName,
+  comparisonAlgorithm,
+  type AlgorithmManifest,
+  type ParamSpec,
+} from '@celeriac/dag'
 import { isList, listIn, numberIn, objectIn } from '../document/json.ts'
 import { enumOf, shapeOf, typesIn } from './value-shape.ts'
 
@@ -9,6 +14,7 @@ export const isTrainer = ({ category, executor, outputs, algo_name: name }: Algo
   category === 'train' &&
   executor === 'local' &&
   outputs[0]?.type === 'Model' &&
+  name !== comparisonAlgorithm &&
   name !== 'algo_local_param_search'
 
 /** The outer operator has these parameters itself, and the worker refuses them in a trainer's. */

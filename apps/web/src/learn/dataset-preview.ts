@@ -4,7 +4,7 @@ import { useRead } from '../api/queries.ts'
 import type { ColumnProfile } from '../report/sidecar.ts'
 
 /** As many rows as a scatter needs to say something; tables show the first of them. */
-const previewRows = 1_000
+export const previewRows = 1_000
 
 export const useDatasetPreview = (id: number) => useRead(requests.previewDataset(id, { rows: previewRows }))
 

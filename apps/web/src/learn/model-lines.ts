@@ -47,3 +47,6 @@ export function deployedText({ deployment }: Pick<ModelView, 'deployment'>, key:
 /** The server holds back the versions that a trial run registers, and records that as the reason. */
 export const isFromTrial = ({ deployment }: Pick<ModelView, 'deployment'>): boolean =>
   holdOf({ deployment })?.reason === 'draft'
+
+export const isHeldForDoubt = (model: Pick<ModelView, 'deployment' | 'aliases'>): boolean =>
+  holdOf(model)?.reason === 'doubtful' && model.aliases.length === 0

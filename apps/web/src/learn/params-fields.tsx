@@ -8,14 +8,22 @@ import { findRoundedParams, paramsOf, type ParamTexts } from './params.ts'
 
 export interface ParamsFieldsProps {
   readonly manifest: AlgorithmManifest
+  /** Parameters that the form asks for elsewhere. */
+  readonly without?: readonly string[]
   readonly texts: ParamTexts
   readonly onChange: (texts: ParamTexts) => void
   readonly faultAt: (name: string) => string | null
 }
 
-export function ParamsFields({ manifest, texts, onChange, faultAt: serverFaultAt }: ParamsFieldsProps) {
+export function ParamsFields({
+  manifest,
+  without = [],
+  texts,
+  onChange,
+  faultAt: serverFaultAt,
+}: ParamsFieldsProps) {
   const { t, i18n } = useTranslation('models')
-  const params = paramsOf(manifest)
+  const params = paramsOf(manifest).filter(({ name }) => !without.includes(name))
   const { t: forms } = useTranslation('forms')
   const rounded = findRoundedParams(manifest, texts)
   const faultAt = (name: string): string | null => {

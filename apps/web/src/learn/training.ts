@@ -1,6 +1,6 @@
 /** What a person chooses to train, and the request that it becomes. Whoever chooses nothing gets a sensible model. */
 import { findIndexColumns, type DatasetView, type TrainBody } from '@celeriac/contracts/http'
-import type { AlgorithmManifest } from '@celeriac/dag'
+import { canBeCompared, type AlgorithmManifest } from '@celeriac/dag'
 import { paramValues, type ParamTexts } from './params.ts'
 
 export type Column = DatasetView['columns'][number]
@@ -18,7 +18,11 @@ export type Preparation = (typeof preparations)[number]
 
 export interface TrainingChoice {
   readonly algorithm: string
+  /** Further algorithms to rank against `algorithm`. */
+  readonly rivals?: readonly string[]
   readonly target: string | null
+  /** The outcome that matters, if the target has two. */
+  readonly positive?: string | undefined
   /** Null: those that {@link usualFeatures} finds. */
   readonly features: readonly string[] | null
   /** `auto`: the server chooses by the types of the columns. Else only what was changed by hand. */
@@ -44,8 +48,7 @@ export interface TrainingChoice {
   readonly otherParams?: Readonly<Record<string, ParamTexts>>
 }
 
-export const chooseAlgorithm = (choice: TrainingChoice, algorithm: string): TrainingChoice => ({
-  ...choice,
+export const chooseAlgorithm = (choice: TrainingChoice, algorithm: string): Partial<TrainingChoice> => ({
   algorithm,
   params: algorithm === choice.algorithm ? choice.params : (choice.otherParams?.[algorithm] ?? {}),
   otherParams: { ...choice.otherParams, [choice.algorithm]: choice.params },
@@ -101,11 +104,37 @@ export function chosenFeatures(
   return picked.filter((name) => name !== label && !(holdOut?.by === 'group_col' && name === holdOut.column))
 }
 
+export const listRivals = (
+  { algorithm, rivals = [] }: TrainingChoice,
+  manifest: AlgorithmManifest,
+): readonly string[] => (canBeCompared(manifest) ? rivals.filter((name) => name !== algorithm) : [])
+
+/** In a comparison, the task and the positive label apply to all algorithms, and other parameters only to the first. */
+function describeTrainer(choice: TrainingChoice, manifest: AlgorithmManifest) {
+  const { algorithm, positive } = choice
+  const typed = paramValues(manifest, choice.params)
+  const hasOutcome =
+    positive !== undefined && 'pre_value' in manifest.params.properties && typed['task'] !== 'regression'
+  const params: typeof typed = { ...typed, ...(hasOutcome && { pre_value: positive }) }
+  const rivals = listRivals(choice, manifest)
+  if (rivals.length === 0) return { algorithm, params }
+  const isShared = ([name]: [string, unknown]): boolean =>
+    ['task', 'pre_value', 'rare_positive'].includes(name)
+  const own = Object.entries(params).filter((entry) => !isShared(entry))
+  return {
+    algorithm: [algorithm, ...rivals],
+    params: {
+      ...Object.fromEntries(Object.entries(params).filter(isShared)),
+      ...(own.length > 0 && { params: { [algorithm]: Object.fromEntries(own) } }),
+    },
+  }
+}
+
 export function trainBody(
   choice: TrainingChoice,
   dataset: DatasetView,
   manifest: AlgorithmManifest,
-): Partial<TrainBody> {
+): Partial<Omit<TrainBody, 'algorithm'>> & { readonly algorithm: string | readonly string[] } {
   const supervised = isSupervised(manifest)
   const target = supervised ? choice.target : null
   const features = chosenFeatures(choice, dataset.columns, supervised)
@@ -120,13 +149,13 @@ export function trainBody(
   const name = (choice.dagName ?? '').trim()
   const deploy = {
     name: model,
+    on_doubt: 'hold' as const,
     ...(alias !== '' && { alias }),
     ...(threshold !== '' && { threshold: Number(threshold) }),
   }
   return {
-    algorithm: choice.algorithm,
+    ...describeTrainer(choice, manifest),
     dataset: dataset.id,
-    params: paramValues(manifest, choice.params),
     ...(target !== null && { target }),
     features: [...features],
     transforms: prepare === 'auto' ? prepare : preparations.filter((each) => prepare[each] ?? usual[each]),

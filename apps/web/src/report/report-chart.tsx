@@ -1,15 +1,41 @@
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
+import { useTranslation } from 'react-i18next'
 import { Chart } from '../ui/chart.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { Table } from '../ui/table.tsx'
 import { valueText } from '../run/parameters.ts'
 import { barOption, curveOption, heightOfBars, linesOfChart } from './chart-option.ts'
 import { useChartWords } from './chart-words.ts'
+import { Ranking } from './ranking.tsx'
 import styles from './report.module.css'
 import type { BarChart, CurveChart, MatrixChart, ReportChart, TableChart } from './sidecar.ts'
 
+/** Few readers ask for these charts, so they start folded. */
+const isSpecialist = ({ name }: ReportChart): boolean =>
+  ['ks', 'gain', 'lift', 'gains', 'calibration'].includes(name)
+
+export function ReportCharts({ charts }: { readonly charts: readonly ReportChart[] }) {
+  return (
+    <>
+      <ChartGrid charts={charts.filter((chart) => !isSpecialist(chart))} />
+      {charts.some(isSpecialist) && <FoldedCharts charts={charts.filter(isSpecialist)} />}
+    </>
+  )
+}
+
+function FoldedCharts({ charts }: { readonly charts: readonly ReportChart[] }) {
+  const { t } = useTranslation('models')
+  const [isOpen, setOpen] = useState(false)
+  return (
+    <details className={styles['more']} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>{t('moreCharts')}</summary>
+      {isOpen && <ChartGrid charts={charts} />}
+    </details>
+  )
+}
+
 /** The charts of reports, as many in a row as there is room for. */
-export const ReportCharts = ({ charts }: { readonly charts: readonly ReportChart[] }) =>
+const ChartGrid = ({ charts }: { readonly charts: readonly ReportChart[] }) =>
   charts.length > 0 && (
     <div className={styles['charts']}>
       {charts.map((chart) => (
@@ -28,7 +54,12 @@ function ReportChartView({ chart }: { readonly chart: ReportChart }) {
       {chart.kind === 'curve' && <Curve chart={chart} title={title} />}
       {chart.kind === 'bar' && <Bars chart={chart} title={title} />}
       {chart.kind === 'matrix' && <Matrix chart={chart} title={title} />}
-      {chart.kind === 'table' && <Cells chart={chart} title={title} />}
+      {chart.kind === 'table' &&
+        (chart.ranking === undefined ? (
+          <Cells chart={chart} title={title} />
+        ) : (
+          <Ranking ranking={chart.ranking} />
+        ))}
     </section>
   )
 }

@@ -1,3 +1,5 @@
+import type { RankingView } from '@celeriac/contracts/http'
+
 /** What an artifact says of itself, as the operators write it. All of it is optional: other versions may have written it. */
 export interface ColumnProfile {
   readonly name: string
@@ -43,6 +45,8 @@ export interface MatrixChart extends Labels {
 }
 export interface TableChart extends Labels {
   readonly kind: 'table'
+  /** Present if the table ranks algorithms. */
+  readonly ranking?: RankingView
   readonly columns: readonly string[]
   readonly rows: readonly (readonly unknown[])[]
 }

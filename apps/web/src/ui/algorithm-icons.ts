@@ -81,6 +81,7 @@ export {
   TreePine,
   Trees,
   TrendingUp,
+  Trophy,
   Type,
   UserCheck,
   Variable,

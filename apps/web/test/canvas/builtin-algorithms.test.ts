@@ -57,6 +57,8 @@ test.each([
   ['bash', 'command'],
   ['evaluate', 'model_eval'],
   ['auc', 'model_eval'],
+  ['compare', 'compare_models'],
+  ['automl', 'compare_models'],
   ['tune', 'param_search'],
   ['排序', 'sort'],
   ['去重', 'deduplicate'],

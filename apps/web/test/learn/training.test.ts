@@ -46,7 +46,7 @@ it('makes a sensible request of a choice of nothing but the data', () => {
     transforms: ['fill_missing', 'label_encode'],
     params: { task: 'auto' },
     split: { test: 0.2, seed: 0, stratify: 'left' },
-    deploy: { name: 'leavers', alias: 'champion' },
+    deploy: { name: 'leavers', alias: 'champion', on_doubt: 'hold' },
   })
 })
 
@@ -111,7 +111,8 @@ it('refuses a parameter with an integer that would be rounded', () => {
 })
 
 it('keeps the chosen features, and the parameters of each algorithm, when the algorithm changes', () => {
-  const other = chooseAlgorithm({ ...choice, features: ['age'], params: { depth: '5' } }, 'forest')
+  const first = { ...choice, features: ['age'], params: { depth: '5' } }
+  const other = { ...first, ...chooseAlgorithm(first, 'forest') }
   expect(trainBody(other, dataset, trees)).toMatchObject({ algorithm: 'forest', features: ['age'] })
   expect(other.params).toEqual({})
   expect(chooseAlgorithm(other, 'trees').params).toEqual({ depth: '5' })
@@ -121,4 +122,16 @@ it('drops from the chosen features only a new target, and the columns that the d
   const picked = { ...choice, features: ['age', 'city', 'gone'], target: 'city' }
   expect(trainBody(picked, dataset, trees).features).toEqual(['age'])
   expect(trainBody({ ...picked, features: ['gone'] }, dataset, trees).features).toEqual(['age', 'left'])
+})
+
+it('sends the outcome to all compared algorithms, and typed parameters only to the first', () => {
+  const trainer = {
+    ...manifest({ ...trees.params.properties, pre_value: {} }),
+    category: 'train',
+    executor: 'local',
+  }
+  const several = { ...choice, rivals: ['trees', 'knn'], positive: 'true', params: { depth: '5' } }
+  const { algorithm, params } = trainBody(several, dataset, trainer)
+  expect(algorithm).toEqual(['trees', 'knn'])
+  expect(params).toEqual({ task: 'auto', pre_value: 'true', params: { trees: { depth: 5 } } })
 })

@@ -79,3 +79,20 @@ describe('a comparison of runs', () => {
     ])
   })
 })
+
+it('never marks a run with a doubtful model as the best', () => {
+  const run = (auc: number, ...codes: string[]) => [
+    {
+      id: 'train',
+      algo_name: 'gbdt',
+      params: {},
+      metrics: {},
+      warnings: codes.map((code) => ({ code, message: '' })),
+    },
+    { id: 'evaluate', algo_name: 'evaluate', params: {}, metrics: { auc } },
+  ]
+  const [row] = metricRows(
+    alignOperators([run(1, 'leaking_feature'), run(0.8, 'rows_without_label'), run(0.7)]),
+  )
+  expect(row?.isBest).toEqual([false, true, false])
+})

@@ -98,3 +98,12 @@ test('a plain task shows its arguments, and a reference without a value is marke
     { name: 'rows', isUnresolved: true },
   ])
 })
+
+test('the best score is that of a sound run', () => {
+  const scored = [
+    { metrics: { auc: 1 }, doubts: ['leaking_feature'] },
+    { metrics: { auc: 0.8 } },
+    { metrics: { auc: 0.7 } },
+  ]
+  expect(findBest(scored, { kind: 'metrics', key: 'auc', name: 'auc', better: 'higher' })).toBe(0.8)
+})

@@ -3,11 +3,14 @@ import { Link } from '@tanstack/react-router'
 import { X } from 'lucide-react'
 import { useMemo, useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
+import { useAlgorithms, useAlgorithmTitle } from '../../api/algorithms.ts'
+import { Tag } from '../../learn/tag.tsx'
 import { useSearchState } from '../../app/search.ts'
 import {
   alignOperators,
   differingParameters,
   differingValues,
+  hasDoubt,
   metricRows,
   type Step,
 } from '../../run/compare/align.ts'
@@ -135,8 +138,17 @@ function Measures({
   )
 }
 
-function Head({ run, label, leaveOut }: ComparedRun & Pick<ComparisonProps, 'leaveOut'>) {
-  const { t } = useTranslation('runs')
+function Head({ run, label, operators, leaveOut }: ComparedRun & Pick<ComparisonProps, 'leaveOut'>) {
+  const { t } = useTranslation(['runs', 'models'])
+  const algorithms = useAlgorithms()
+  const titleOf = useAlgorithmTitle()
+  const trainers = operators
+    .filter(({ algo_name: name }) => algorithms.get(name)?.category === 'train')
+    .map(({ algo_name: name, params, values }) => {
+      // A comparison and a search are named after the trainer of their model.
+      const inner = values?.['best_algorithm'] ?? params['algorithm']
+      return titleOf(typeof inner === 'string' && algorithms.get(inner) !== undefined ? inner : name)
+    })
   return (
     <div className={styles['head']}>
       <span>
@@ -147,8 +159,10 @@ function Head({ run, label, leaveOut }: ComparedRun & Pick<ComparisonProps, 'lea
       <Link to="/runs/$run" params={{ run: run.id }}>
         {run.dag_name}
       </Link>
+      {trainers.length > 0 && <span>{[...new Set(trainers)].join(', ')}</span>}
       <small>
         <RunMarks run={run} />
+        {operators.some(hasDoubt) && <Tag tone="wait">{t('models:doubt.mark')}</Tag>}
       </small>
       <small>
         <When at={run.created_at} /> · <Took from={run.started_at} to={run.finished_at} />

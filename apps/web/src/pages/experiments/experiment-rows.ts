@@ -157,7 +157,7 @@ export function sortRuns(runs: readonly ExperimentView[], columns: readonly Valu
   return groupByLabel(sorted, (run) => readLabel(run, column)).flat()
 }
 
-/** The best value among the runs with this positive label. Undefined if the column does not measure quality, or all are equal. */
+/** The best value among the sound runs with this positive label. Undefined if the column does not measure quality, or all are equal. */
 export function findBest(
   runs: readonly ExperimentView[],
   column: ValueColumn,
@@ -165,6 +165,7 @@ export function findBest(
 ): number | undefined {
   const isMixed = hasMixedLabels(runs.map((run) => readLabel(run, column)))
   const values = runs
+    .filter(({ doubts }) => doubts === undefined)
     .filter((run) => !isMixed || readLabel(run, column) === label)
     .map((run) => readCell(run, column))
     .filter((cell) => typeof cell === 'number')

@@ -4,6 +4,7 @@ import { Star, Tags } from 'lucide-react'
 import { useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useWhyNot } from '../../api/session.ts'
+import { Tag } from '../../learn/tag.tsx'
 import { AnnotationsDialog } from '../../run/annotations/annotations-dialog.tsx'
 import { TagLinks } from '../../run/annotations/tag-links.tsx'
 import { RunMarks } from '../../run/run-marks.tsx'
@@ -60,7 +61,7 @@ export function ExperimentTable({
         const cell = readCell(run, column)
         if (cell === undefined) return <span className="muted">–</span>
         const label = readLabel(run, column)
-        const best = bests.get(label)
+        const best = run.doubts === undefined ? bests.get(label) : undefined
         const isMetric = column.kind === 'metrics' && typeof cell === 'number'
         return (
           <span className={styles[column.kind]} data-best={cell === best || undefined} title={String(cell)}>
@@ -125,6 +126,7 @@ interface RunCellProps {
 }
 
 function RunCell({ run, editButton }: RunCellProps) {
+  const { t } = useTranslation('models')
   return (
     <>
       <div className={styles['run']}>
@@ -134,6 +136,7 @@ function RunCell({ run, editButton }: RunCellProps) {
         </Link>
         <small>{labelVersion(run.dag_version)}</small>
         <RunMarks run={run} />
+        {run.doubts !== undefined && <Tag tone="wait">{t('doubt.mark')}</Tag>}
         {editButton}
       </div>
       {(run.tags !== undefined || run.note !== null) && (

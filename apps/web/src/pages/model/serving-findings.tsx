@@ -1,11 +1,11 @@
 import type { ModelView } from '@celeriac/contracts/http'
 import type { WarningCode } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
-import { isFromTrial } from '../../learn/model-lines.ts'
+import { isFromTrial, isHeldForDoubt } from '../../learn/model-lines.ts'
 import { Warnings } from '../../run/warnings.tsx'
 import { Note } from '../../ui/fault.tsx'
 
-/** Reasons not to serve this version: it comes from a trial run, or it cannot repeat steps of its training DAG. */
+/** Reasons not to serve this version: it is doubtful, comes from a trial run, or cannot repeat steps of its training DAG. */
 export function ServingFindings({ model }: { readonly model: ModelView }) {
   const { t } = useTranslation('models')
   const warnings = model.serving_check?.findings.map(({ is_mismatch: isMismatch, message }) => ({
@@ -15,6 +15,8 @@ export function ServingFindings({ model }: { readonly model: ModelView }) {
   return (
     <>
       {isFromTrial(model) && <Note tone="warn">{t('trial.note', { version: model.version })}</Note>}
+      <Warnings warnings={model.doubts} />
+      {isHeldForDoubt(model) && <Note tone="warn">{t('doubt.held', { version: model.version })}</Note>}
       <Warnings warnings={warnings} />
     </>
   )

@@ -3,6 +3,7 @@ import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../../app/search.ts'
 import { Measures } from '../../report/measure-list.tsx'
 import { isKnownMeasure } from '../../report/measures.ts'
+import { ImportantColumns } from '../../report/ranking.tsx'
 import { ReportCharts } from '../../report/report-chart.tsx'
 import { useReports } from '../../learn/use-reports.ts'
 import { Note } from '../../ui/fault.tsx'
@@ -46,7 +47,10 @@ function Quality({ model }: { readonly model: ModelView }) {
     <Stack>
       {!Object.keys(model.metrics).some(isKnownMeasure) && <Note>{t('notEvaluated')}</Note>}
       <Measures positive={model.deployment['positive_label']} metrics={model.metrics} />
-      <ReportCharts charts={charts} />
+      <ImportantColumns columns={model.important_columns} />
+      <ReportCharts
+        charts={charts.filter(({ name }) => name !== 'importances' || model.important_columns === undefined)}
+      />
     </Stack>
   )
 }

@@ -1,7 +1,8 @@
 import type { ModelView } from '@celeriac/contracts/http'
 import { measuredLabel } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
-import { isFromTrial } from '../../learn/model-lines.ts'
+import { useAlgorithmTitle } from '../../api/algorithms.ts'
+import { deployedText, isFromTrial } from '../../learn/model-lines.ts'
 import { chooseLeadingMeasures } from '../../report/measures.ts'
 import { Tag } from '../../learn/tag.tsx'
 import { PositiveLabel } from '../../report/positive-label.tsx'
@@ -20,6 +21,7 @@ export function VersionsTable({ versions, chosen, onChoose }: VersionsTableProps
   const { t } = useTranslation('models')
   const { t: common } = useTranslation()
   const { number } = useFormats()
+  const titleOf = useAlgorithmTitle()
   // An imported version has no measures, and must not hide those of the others.
   const measured = versions.find(({ metrics }) => Object.keys(metrics).length > 0)
   const measures = chooseLeadingMeasures(measured?.metrics ?? {})
@@ -48,11 +50,13 @@ export function VersionsTable({ versions, chosen, onChoose }: VersionsTableProps
                   {alias}
                 </Tag>
               ))}
+              {model.doubts !== undefined && <Tag tone="wait">{t('doubt.mark')}</Tag>}
               {isFromTrial(model) && <Tag tone="wait">{t('trial.mark')}</Tag>}
               {model.archived_at !== null && <Tag>{t('archived')}</Tag>}
             </>
           ),
         },
+        { title: t('algorithm'), cell: (model) => titleOf(deployedText(model, 'algorithm')) || '–' },
         ...measures.map((name): Column<ModelView> => ({
           title: t(`measure.${name}` as 'measure.auc', { defaultValue: name }),
           cell: ({ metrics, deployment }) =>

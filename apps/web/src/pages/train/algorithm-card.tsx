@@ -1,3 +1,4 @@
+import { canBeCompared, comparisonAlgorithm } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import { isOnSpark } from '../../api/algorithm-names.ts'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
@@ -6,6 +7,7 @@ import {
   chooseAlgorithm,
   chosenFeatures,
   isSupervised,
+  listRivals,
   preparations,
   usualPreparations,
 } from '../../learn/training.ts'
@@ -21,9 +23,10 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
   // The steps around the trainer are local ones. Training on Spark is put together in the editor.
   const trainers = [...algorithms.values()]
     .filter(({ category, hidden, palette }) => category === 'train' && !hidden && !palette?.hidden)
-    .filter((each) => !isOnSpark(each))
+    .filter((each) => !isOnSpark(each) && each.algo_name !== comparisonAlgorithm)
   const supervised = isSupervised(manifest)
   const features = chosenFeatures(choice, dataset.columns, supervised)
+  const rivals = listRivals(choice, manifest)
   const { prepare } = choice
   const usual = usualPreparations(dataset.columns, features, choice.algorithm)
   return (
@@ -40,6 +43,30 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
         }))}
         onChange={(algorithm) => change(chooseAlgorithm(choice, algorithm))}
       />
+      {canBeCompared(manifest) && (
+        <fieldset className={styles['rivals']}>
+          <legend>{t('train.rivals')}</legend>
+          <div>
+            {trainers
+              .filter((each) => canBeCompared(each) && each.algo_name !== choice.algorithm)
+              .map((each) => (
+                <Checkbox
+                  key={each.algo_name}
+                  label={nameOf(each)}
+                  isSelected={rivals.includes(each.algo_name)}
+                  onChange={(isOn) =>
+                    change({
+                      rivals: isOn
+                        ? [...rivals, each.algo_name]
+                        : rivals.filter((name) => name !== each.algo_name),
+                    })
+                  }
+                />
+              ))}
+          </div>
+          <p className="hint">{t('train.rivalsHint')}</p>
+        </fieldset>
+      )}
       <div role="group" aria-label={t('train.prepare')} className={styles['checks']}>
         <Checkbox
           label={t('train.auto')}
@@ -58,9 +85,12 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
       </div>
       <ParamsFields
         manifest={manifest}
+        without={choice.positive === undefined ? [] : ['pre_value', 'rare_positive']}
         texts={choice.params}
         onChange={(params) => change({ params })}
-        faultAt={(name) => faults.at(`params.${name}`)}
+        faultAt={(name) =>
+          faults.at(`params.${name}`) ?? faults.at(`params.params.${choice.algorithm}.${name}`)
+        }
       />
     </Card>
   )

@@ -1,10 +1,11 @@
-import type { DatasetView } from '@celeriac/contracts/http'
+import type { DatasetView, Outcome } from '@celeriac/contracts/http'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import { ColumnChoice } from '../../learn/column-choice.tsx'
 import type { FieldFaults } from '../../learn/field-faults.ts'
 import { chosenFeatures, isSupervised, type TrainingChoice } from '../../learn/training.ts'
 import { Select } from '../../ui/fields.tsx'
+import { useFormats } from '../../ui/format.tsx'
 import { Card } from '../../ui/page.tsx'
 
 export interface PartProps {
@@ -19,7 +20,15 @@ export interface ColumnsPartProps extends PartProps {
 }
 
 /** What is to be predicted, and from what. */
-export function TargetCard({ choice, change, faults, dataset: { columns }, manifest }: ColumnsPartProps) {
+export function TargetCard({
+  choice,
+  change,
+  faults,
+  dataset: { columns },
+  manifest,
+  outcomes,
+}: ColumnsPartProps & { readonly outcomes: readonly Outcome[] }) {
+  const { percent } = useFormats()
   const { t } = useTranslation('models')
   const { t: data } = useTranslation('data')
   const supervised = isSupervised(manifest)
@@ -42,6 +51,16 @@ export function TargetCard({ choice, change, faults, dataset: { columns }, manif
         />
       ) : (
         <p className="muted">{t('train.clusters')}</p>
+      )}
+      {choice.positive !== undefined && 'pre_value' in manifest.params.properties && (
+        <Select
+          label={t('train.outcome')}
+          hint={t('train.outcomeHint')}
+          value={choice.positive}
+          fault={faults.at('params.pre_value')}
+          choices={outcomes.map(({ label, share }) => ({ value: label, label, detail: percent(share) }))}
+          onChange={(positive) => change({ positive })}
+        />
       )}
       <ColumnChoice
         label={t('train.features')}

@@ -2,7 +2,7 @@ import type { BodyOf } from '@celeriac/client'
 import type { DatasetView } from '@celeriac/contracts/http'
 import { stringifyDecoded } from '@celeriac/core'
 import { GraduationCap, Upload } from 'lucide-react'
-import { useState, type FormEvent } from 'react'
+import { useImperativeHandle, useState, type FormEvent, type Ref } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../../api/algorithms.ts'
 import { api } from '../../api/client.ts'
@@ -12,7 +12,7 @@ import { DatasetSelect, useDataset } from '../../learn/dataset-select.tsx'
 import { fieldFaults } from '../../learn/field-faults.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { findRoundedParams, paramsOf } from '../../learn/params.ts'
-import { isSupervised, trainBody, type TrainingChoice } from '../../learn/training.ts'
+import { chosenFeatures, isSupervised, trainBody, type TrainingChoice } from '../../learn/training.ts'
 import { useRunKey } from '../../run/start/run-key.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
@@ -21,8 +21,15 @@ import { AlgorithmCard } from './algorithm-card.tsx'
 import { ModelCard } from './model-card.tsx'
 import { TargetCard } from './target-card.tsx'
 import styles from './train.module.css'
+import { useOutcome } from './use-outcome.ts'
+
+export interface TrainFormHandle {
+  /** Unticks these features, and trains again if the form is complete. */
+  readonly leaveOut: (columns: readonly string[]) => void
+}
 
 export interface TrainFormProps {
+  readonly ref: Ref<TrainFormHandle>
   readonly dataset: number | null
   readonly onDataset: (id: number) => void
   readonly onStarted: (task: string) => void
@@ -54,7 +61,7 @@ const fields = [
   'deploy.threshold',
 ]
 
-export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps) {
+export function TrainForm({ ref, dataset: id, onDataset, onStarted }: TrainFormProps) {
   const { t } = useTranslation('models')
   const { data: dataset } = useDataset(id)
   const [choice, setChoice] = useState(initial)
@@ -75,23 +82,37 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
     // What the server said was about the request before.
     if (train.isError) train.reset()
   }
-  const chosen = dataset === undefined ? choice : withoutStaleColumns(choice, dataset)
+  const { outcomes, positive, isLoading } = useOutcome(choice, dataset)
+  const chosen = { ...(dataset === undefined ? choice : withoutStaleColumns(choice, dataset)), positive }
   const lacksTarget = manifest !== undefined && isSupervised(manifest) && chosen.target === null
   const isReady =
     !lacksTarget &&
+    !isLoading &&
     dataset !== undefined &&
     manifest !== undefined &&
     findRoundedParams(manifest, choice.params).size === 0
-  const submit = (event: FormEvent): void => {
-    event.preventDefault()
+  const start = (wanted: TrainingChoice): void => {
     if (!isReady || whyNot !== null) return
-    train.mutate(trainBody(chosen, dataset, manifest), {
+    train.mutate(trainBody(wanted, dataset, manifest), {
       onSuccess: ({ task_id: task }) => {
         runKey.renewSoon()
         onStarted(task)
       },
     })
   }
+  const submit = (event: FormEvent): void => {
+    event.preventDefault()
+    start(chosen)
+  }
+  useImperativeHandle(ref, () => ({
+    leaveOut(columns) {
+      const features = chosenFeatures(chosen, dataset?.columns ?? [], true).filter(
+        (name) => !columns.includes(name),
+      )
+      change({ features })
+      start({ ...chosen, features })
+    },
+  }))
   const part = { choice: chosen, change, faults }
   return (
     <form className={styles['form']} onSubmit={submit} aria-label={t('train.title')}>
@@ -114,7 +135,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
       </Card>
       {dataset !== undefined && manifest !== undefined && (
         <>
-          <TargetCard {...part} dataset={dataset} manifest={manifest} />
+          <TargetCard {...part} outcomes={outcomes} dataset={dataset} manifest={manifest} />
           <AlgorithmCard {...part} dataset={dataset} manifest={manifest} />
           <ModelCard {...part} dataset={dataset} />
         </>

@@ -5,7 +5,7 @@ import { TaskProgress } from '../../learn/task-progress.tsx'
 import { useTask } from '../../learn/use-task.ts'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Page } from '../../ui/page.tsx'
-import { TrainForm } from './train-form.tsx'
+import { TrainForm, type TrainFormHandle } from './train-form.tsx'
 import styles from './train.module.css'
 import { Trained } from './trained.tsx'
 
@@ -15,6 +15,7 @@ export function TrainPage() {
   const [data, setData] = useSearchState<string>('data', '')
   const [taskId, setTaskId] = useSearchState<string>('task', '')
   const results = useRef<HTMLDivElement>(null)
+  const form = useRef<TrainFormHandle>(null)
   const started = (id: string): void => {
     setTaskId(id)
     // The button is at the end of a long form, progress at the top of the page.
@@ -25,6 +26,7 @@ export function TrainPage() {
     <Page title={t('train.title')}>
       <div className={styles['sides']}>
         <TrainForm
+          ref={form}
           dataset={data === '' ? null : Number(data)}
           onDataset={(id) => setData(String(id))}
           onStarted={started}
@@ -38,7 +40,7 @@ export function TrainPage() {
             )}
           </Card>
           {taskId !== '' && task.data !== undefined && task.data.result !== null && (
-            <Trained task={task.data} />
+            <Trained task={task.data} onLeaveOut={(columns) => form.current?.leaveOut(columns)} />
           )}
         </div>
       </div>

@@ -1,8 +1,11 @@
 import type { OperatorTaskView } from '@celeriac/contracts/http'
-import { groupByLabel, isMoreBetter, measuredLabel } from '@celeriac/core'
+import { groupByLabel, isModelDoubt, isMoreBetter, measuredLabel } from '@celeriac/core'
 import { compareMeasures } from '../../report/measures.ts'
 
-export interface ComparedOperator extends Pick<OperatorTaskView, 'id' | 'algo_name' | 'metrics' | 'values'> {
+export interface ComparedOperator extends Pick<
+  OperatorTaskView,
+  'id' | 'algo_name' | 'metrics' | 'values' | 'warnings'
+> {
   /** As run, defaults included. */
   readonly params: Readonly<Record<string, unknown>>
 }
@@ -57,8 +60,14 @@ export interface MetricRow extends Row<number> {
   readonly label: string | undefined
 }
 
+export const hasDoubt = (operator: ComparedOperator | null | undefined): boolean =>
+  operator?.warnings?.some(({ code }) => isModelDoubt(code)) === true
+
 /** Measures side by side: those that tell how good a run is come first. Each positive label has its own row. */
 export function metricRows(steps: readonly Step[]): readonly MetricRow[] {
+  const isDoubtful = steps[0]?.operators.map((_, run) =>
+    steps.some(({ operators }) => hasDoubt(operators[run])),
+  )
   const rows = steps.flatMap(({ key, operators }) => {
     const names = new Set(operators.flatMap((operator) => Object.keys(operator?.metrics ?? {})))
     return [...names].flatMap((name) => {
@@ -71,7 +80,8 @@ export function metricRows(steps: readonly Step[]): readonly MetricRow[] {
         const values = operators.map((operator) =>
           group.includes(operator) ? operator?.metrics[name] : undefined,
         )
-        return { step: key, name, label, values, isBest: bestOf(name, values) }
+        const sound = values.map((value, run) => (isDoubtful?.[run] === true ? undefined : value))
+        return { step: key, name, label, values, isBest: bestOf(name, sound) }
       })
     })
   })

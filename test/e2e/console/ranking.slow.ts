@@ -1,0 +1,85 @@
+/** Ranking algorithms in the console and on the command line, and what happens to a model with a leak. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { startBrowser } from '../../support/browser.ts'
+import { operatorNamed, registerDag } from '../../support/editor.ts'
+import { Platform } from '../../support/platform.ts'
+import { openConsole, type Scene } from './scenarios/scene.ts'
+
+const trips = Array.from({ length: 600 }, (_, row) => {
+  const [wind, port] = [(row * 37) % 41, ['north', 'south', 'east'][row % 3]]
+  const delay = wind + (port === 'north' ? 20 : 0) + ((row * 101) % 29)
+  return [wind, port, row % 9 === 0 ? '' : row % 7, delay, delay > 52 ? 'late' : 'on time'].join()
+})
+
+let platform: Platform
+let scene: Scene
+beforeAll(async () => {
+  platform = await Platform.create('embedded')
+  const [browser] = await Promise.all([startBrowser(), platform.start()])
+  scene = { platform, browser }
+  const file = ['wind,port,crew,delay,arrival', ...trips].join('\n')
+  await platform.api.json('POST', '/api/v1/datasets?id=1&name=trips', file, 'text/csv')
+})
+afterAll(async () => {
+  await scene?.browser.close()
+  await platform?.destroy()
+})
+
+test('a leaking winner does not replace a sound one, and is trained again without the leak', async () => {
+  const command =
+    'train --dataset trips --target arrival --feature wind --feature port --split 0.2 --deploy trips'
+  const said = await platform.cli(
+    ...command.split(' '),
+    '--algorithm',
+    'logistic_regression,naive_bayes',
+    '--watch',
+  )
+  expect(JSON.stringify(said)).toMatch(
+    /logistic_regression .* best.*baseline .* worse.*columns that matter: wind/,
+  )
+  const console = await openConsole(scene, { width: 1_280 })
+  const page = await console.goto('/train?data=1')
+  const form = page.getByRole('form', { name: 'Train a model' })
+  await form.getByRole('button', { name: /Choose the column to predict/ }).click()
+  await page.getByRole('option', { name: /arrival/ }).click()
+  expect(await form.getByRole('button', { name: /Outcome that matters/ }).innerText()).toContain('late')
+  await form
+    .getByRole('group', { name: 'Compare with' })
+    .getByText(/Logistic/)
+    .click()
+  await form.getByRole('button', { name: 'Train', exact: true }).click()
+  await page.getByText('Version 2 is doubtful').waitFor({ timeout: 120_000 })
+  expect(await console.findings()).toEqual([])
+  expect(await platform.api.json('GET', '/api/v1/models/trips/route')).toMatchObject({
+    primary: { version: 1 },
+  })
+  await page.getByRole('button', { name: 'Train without delay' }).click()
+  await page.getByRole('link', { name: 'trips, version 3' }).click({ timeout: 120_000 })
+  await page.getByRole('region', { name: 'Columns that matter' }).getByText('port', { exact: true }).waitFor()
+  expect(await page.getByText('doubtful', { exact: true }).count()).toBe(1)
+  await console.goto('/experiments')
+  const doubtful = page.getByRole('row').filter({ hasText: 'doubtful' })
+  await doubtful.waitFor()
+  expect(await doubtful.locator('[data-best]').count()).toBe(0)
+  expect(await page.locator('[data-best]').count()).toBeGreaterThan(0)
+})
+
+test('a trainer on the canvas prepares its columns with one click', async () => {
+  const details = {
+    read: { algo_name: 'read_file', params: { dataset: 1 } },
+    train: { algo_name: 'compare_models', cn_name: 'trainer', params: { target: 'arrival' } },
+  }
+  await registerDag(
+    platform.api,
+    'raw',
+    JSON.stringify({ dag: { operator_rels: { read: ['train'] }, operator_details: details } }),
+  )
+  const console = await openConsole(scene, { width: 1_280 })
+  const page = await console.goto('/dags/raw')
+  await operatorNamed(page, 'trainer').click()
+  const fix = page.getByRole('button', { name: 'Prepare the columns' })
+  await fix.waitFor()
+  await fix.click()
+  await fix.waitFor({ state: 'detached' })
+  await page.getByText('No problems').waitFor()
+})
