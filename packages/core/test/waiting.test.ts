@@ -81,7 +81,27 @@ test('a poll that no worker takes is given up soon after the timeout', () => {
   const harness = aWait({ wait: { kind: 'poll', everyMs: 100 }, timeoutMs: 150, retry: oneRetry })
   expect(harness.wake('wait')).toMatchObject({ effects: [{ type: 'revoke' }], head: { state: 'failed' } })
   expect(harness.now).toBe(1_150 + deadlineGraceMs)
-  expect(harness.task('wait').error?.message).toBe('still waiting at its timeout: no worker took its poll')
+  expect(harness.task('wait').error?.message).toBe(
+    'still waiting at its timeout: no worker took its poll; check that a worker has a free slot, and rerun',
+  )
+})
+
+const softPoll = { wait: { kind: 'poll', everyMs: 200 }, timeoutMs: 150, onTimeout: 'skip' } as const
+
+test('a wait that has never looked fails instead of being skipped, and names its connection', () => {
+  const harness = aWait({ ...softPoll, params: { connection: 'warehose' } })
+  harness.wake('wait')
+  expect(harness.states()).toEqual({ wait: 'failed', next: 'upstream_failed' })
+  expect(harness.task('wait').error?.message).toContain('the connection warehose')
+})
+
+test('a wait that has looked before is skipped only by the answer to its last poll', () => {
+  const harness = aWait(softPoll)
+  harness.tell('wait', notYet)
+  harness.wake('wait')
+  expect(wakeOfTask(harness.run, harness.task('wait'))).toBeNull()
+  harness.tell('wait', notYet)
+  expect(harness.states()).toEqual({ wait: 'skipped', next: 'skipped' })
 })
 
 test('a dotted name leads into a mapping', () => {

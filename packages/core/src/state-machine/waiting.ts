@@ -128,7 +128,12 @@ function onPollOverdue(draft: RunDraft, task: OperatorTask, at: Instant): Ignore
   const wake = wakeOfTask(draft, task)
   if (task.wait === undefined || wake?.event.type !== 'wait_due' || wake.at !== at) return 'duplicate'
   if (task.attemptId !== null) draft.effects.push({ type: 'revoke', attemptIds: [task.attemptId] })
-  timeOut(draft, { ...task, wait: { ...task.wait, note: 'no worker took its poll' } })
+  // Nobody has looked, so the wait fails even with `on_timeout: skip`.
+  const note = 'no worker took its poll'
+  const { connection } = draft.operator(task.ordinal).params
+  const needs = typeof connection === 'string' ? ` and the connection ${connection}` : ''
+  const message = `still waiting at its timeout: ${note}; check that a worker has a free slot${needs}, and rerun`
+  draft.fail({ ...task, wait: { ...task.wait, note } }, { code: 'TASK_TIMED_OUT', message }, false)
   return null
 }
 

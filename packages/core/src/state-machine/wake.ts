@@ -37,6 +37,8 @@ export function wakeOfTask(run: Pick<Run, 'plan'>, task: OperatorTask): Wake | n
     task.wait !== undefined &&
     operator !== undefined
   ) {
+    // Earlier answers may be out of date, so only the answer to the last poll can skip the operator.
+    if (operator.onTimeout === 'skip' && task.wait.polls !== undefined) return null
     // No worker may ever take the poll. The last one still gets its chance.
     const at = Math.max(waitDeadlineOf(operator, task.wait), task.readyAt ?? 0) + deadlineGraceMs
     return at === Infinity ? null : { at, event: { type: 'wait_due', ordinal, attempt, at } }
