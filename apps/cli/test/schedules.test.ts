@@ -302,7 +302,7 @@ test.each([
 test.each([
   [{ after: ['ingest'] }, 'takes dag:NAME'],
   [{ after: ['previous'] }, 'set the timing'],
-  [{ after: ['dag:a'], every: '1h' }, 'on events or at due times'],
+  [{ after: ['dataset:a'], every: '1h' }, 'use only --after dag:NAME'],
   [{ after: ['drift:m'], afterBackfills: true }, '--after-backfills only applies'],
 ])('%j is a usage fault', (flags, message) => {
   expect(() => scheduleBody({ dag: 'x', ...flags })).toThrow(message)

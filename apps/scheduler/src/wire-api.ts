@@ -123,7 +123,7 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
         topology,
         fleet: fleetView,
       },
-      schedules: submitting,
+      schedules: { ...submitting, artifacts, workers: () => workers.live() },
       datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
       algorithms: { algorithms, hasComputePlatform },
       models: {

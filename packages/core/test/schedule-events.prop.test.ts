@@ -65,6 +65,28 @@ test('for a target that reads its times, each date that waited for a data set fi
   expect(kept).toEqual([])
 })
 
+test('by due time, a run pairs only with its own hour, in any order and whichever runs are missing', () => {
+  const hours = [1, 2, 3, 4].map((hour) => `2026-01-01T0${hour}:00:00.000Z`)
+  const all = eventsOf(['a1', 'b1']).flatMap((event) =>
+    hours.map((at) => ({
+      ...event,
+      times: { ...event.times!, interval_start: '', due_at: at, interval_end: at },
+    })),
+  )
+  fc.assert(
+    fc.property(fc.shuffledSubarray(all), (events) => {
+      const { firings } = planEventFirings([a, b], [...eventsOf(['a1']), ...events], null, {
+        byDueTime: true,
+      })
+      const complete = hours.filter((at) => events.filter(({ times }) => times.due_at === at).length === 2)
+      const paired = firings.map(({ causes }) =>
+        causes.map(({ times }) => times?.interval_start + ' ' + times?.due_at).join(),
+      )
+      expect(paired.toSorted()).toEqual(complete.map((at) => ` ${at}, ${at}`))
+    }),
+  )
+})
+
 test('the firings are the same however often a scheduler looks, are in order, and use no event twice', () => {
   const names = fc.array(fc.constantFrom('a1', 'a2', 'a1w', 'a2w', 'b1', 'b2', 'b2w', '7'), { maxLength: 30 })
   const lists = fc.shuffledSubarray<EventSource>([a, b, seven], { minLength: 1 })

@@ -43,6 +43,22 @@ $$;
 CREATE TRIGGER run_inherits_schedule BEFORE INSERT ON "runs" FOR EACH ROW
 	WHEN (NEW.original_id IS NOT NULL AND NEW.schedule_name IS NULL) EXECUTE FUNCTION inherit_schedule_name();
 
+-- Whether an interval has ended since the schedule was created, and has had no successful run of it. Only its middle is
+-- looked up, because the intervals of sources that pair by date are shifted against each other.
+CREATE FUNCTION owes_interval(p_schedule schedules, p_start timestamptz, p_end timestamptz) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_middle timestamptz := p_start + (p_end - p_start) / 2;
+BEGIN
+	RETURN p_end > least(p_schedule.created_at, p_schedule.anchor_at) AND NOT EXISTS (
+		SELECT 1 FROM covered_intervals c WHERE c.schedule_name = p_schedule.name AND c.end_at > v_middle AND c.start_at <= v_middle
+	);
+END
+$$;
+
+-- It also wakes the schedules that wait for this DAG to cover their intervals, so that no beat has to poll for that.
 -- A neighbour that another commit has locked is left alone, so commits never wait for each other. Readers merge what remains.
 CREATE FUNCTION cover_interval() RETURNS trigger
 LANGUAGE plpgsql
@@ -54,7 +70,17 @@ DECLARE
 	v_end timestamptz := NEW.context ->> 'interval_end';
 BEGIN
 	-- An empty name is extraRunMark in packages/core.
-	IF coalesce(v_name, '') = '' OR v_start >= v_end OR NOT is_whole_run(NEW) THEN
+	IF v_name = '' OR v_start >= v_end OR NOT is_whole_run(NEW) THEN
+		RETURN NULL;
+	END IF;
+	PERFORM write_events(ARRAY[s.id], 'coverage', jsonb_build_object('times', NEW.context - 'parameters' - 'form'))
+	FROM unnest(list_dag_names(NEW.dag_id)) n CROSS JOIN LATERAL (
+		SELECT f.id FROM schedules f
+		WHERE f.after_enabled IS NOT NULL AND f.spec -> 'after' @> jsonb_build_array(jsonb_build_object('dag', n))
+			AND f.after_enabled AND f.spec ?| ARRAY['cron', 'every', 'solar']
+		OFFSET 0
+	) s;
+	IF v_name IS NULL THEN
 		RETURN NULL;
 	END IF;
 	WITH merged AS (

@@ -17,7 +17,10 @@ BEGIN
 	END IF;
 	DELETE FROM run_deadlines WHERE run_id = NEW.id RETURNING due_at INTO v_due;
 	IF NEW.finished_at IS NULL THEN
-		v_due := now() + coalesce(v_own ->> 'deadlineMs', v_defaults ->> 'deadlineMs')::float8 * interval '1 ms';
+		-- A new run keeps the deadline that has counted since its firing was due.
+		IF TG_OP <> 'INSERT' OR v_due IS NULL THEN
+			v_due := now() + coalesce(v_own ->> 'deadlineMs', v_defaults ->> 'deadlineMs')::float8 * interval '1 ms';
+		END IF;
 		-- The runs of a backfill are accepted together and are meant to wait, so nearly all of them would be late.
 		INSERT INTO run_deadlines (run_id, due_at) SELECT NEW.id, v_due WHERE v_due IS NOT NULL AND NEW.backfill_limit IS NULL;
 		RETURN NULL;
@@ -129,42 +132,89 @@ AS $$
 	FROM dags d WHERE d.id = p_run.dag_id
 $$;
 
--- A firing that could not start anything is notified like a failed run. Without a DAG, the installation's rules apply.
-CREATE FUNCTION notify_failed_firing() RETURNS trigger
+-- The DAG version that a schedule would start now, and its rules. Without a DAG, the version is 0 and the rules are null.
+CREATE FUNCTION find_schedule_rules(p_schedule schedules, OUT o_dag text, OUT o_version int, OUT o_rules jsonb)
+LANGUAGE plpgsql STABLE
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_dag dags;
+BEGIN
+	IF p_schedule.target ->> 'dag' ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN
+		SELECT * INTO v_dag FROM dags d WHERE d.id = (p_schedule.target ->> 'dag')::uuid;
+	END IF;
+	IF v_dag.id IS NULL THEN
+		SELECT * INTO v_dag FROM dags d WHERE d.name = p_schedule.target ->> 'dag';
+	END IF;
+	o_dag := coalesce(v_dag.name, p_schedule.target ->> 'dag', p_schedule.name);
+	o_version := coalesce((
+		SELECT v.version FROM dag_versions v WHERE v.dag_id = v_dag.id AND v.version = (p_schedule.target ->> 'version')::bigint
+	), v_dag.latest_version, 0);
+	SELECT v.notify INTO o_rules FROM dag_versions v WHERE v.dag_id = v_dag.id AND v.version = o_version;
+END
+$$;
+
+-- Notifies of a due time that has no run. Several events may wait for one due time, and share the notice of its deadline.
+CREATE FUNCTION notify_due_time(
+	p_schedule_id uuid, p_id uuid, p_due_at timestamptz, p_created_at timestamptz, p_event text, p_code text, p_message text
+) RETURNS void
 LANGUAGE plpgsql
 SET enable_seqscan = off
 AS $$
 DECLARE
-	v_schedule schedules;
-	v_dag dags;
-	v_version int;
 	v_now timestamptz := date_trunc('milliseconds', now());
+	v_due text := to_char(p_due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
+	v_is_late boolean := p_event = 'deadline';
 BEGIN
-	SELECT * INTO v_schedule FROM schedules s WHERE s.id = NEW.schedule_id;
-	IF v_schedule.target ->> 'dag' ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN
-		SELECT * INTO v_dag FROM dags d WHERE d.id = (v_schedule.target ->> 'dag')::uuid;
-	END IF;
-	IF v_dag.id IS NULL THEN
-		SELECT * INTO v_dag FROM dags d WHERE d.name = v_schedule.target ->> 'dag';
-	END IF;
-	v_version := coalesce((
-		SELECT v.version FROM dag_versions v WHERE v.dag_id = v_dag.id AND v.version = (v_schedule.target ->> 'version')::bigint
-	), v_dag.latest_version, 0);
 	INSERT INTO notifications (id, run_id, event, target, run, state, attempts, created_at, next_attempt_at)
-	SELECT gen_random_uuid(), NEW.id, 'failure', t.name, jsonb_build_object(
-		'dag', coalesce(v_dag.name, v_schedule.target ->> 'dag', v_schedule.name), 'dagVersion', v_version, 'state', 'failed',
-		'submittedBy', 'schedule:' || v_schedule.name,
-		'dueAt', to_char(NEW.due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), 'isPartial', false,
-		'createdAt', round(extract(epoch FROM NEW.created_at) * 1000), 'finishedAt', round(extract(epoch FROM v_now) * 1000),
-		'operators', '[]'::jsonb,
-		'firing', jsonb_build_object('schedule', v_schedule.name, 'code', NEW.reason, 'message', left(coalesce(NEW.message, ''), 1000))
-	), 'pending', 0, v_now, v_now
-	FROM (
+	SELECT CASE WHEN v_is_late THEN md5(s.id || v_due || t.name)::uuid ELSE gen_random_uuid() END, p_id, p_event, t.name,
+		jsonb_build_object(
+			'dag', r.o_dag, 'dagVersion', r.o_version, 'state', CASE WHEN v_is_late THEN 'queued' ELSE 'failed' END,
+			'submittedBy', 'schedule:' || s.name, 'dueAt', v_due, 'isPartial', false,
+			'createdAt', round(extract(epoch FROM p_created_at) * 1000),
+			'finishedAt', CASE WHEN NOT v_is_late THEN round(extract(epoch FROM v_now) * 1000) END,
+			'operators', '[]'::jsonb,
+			'firing', jsonb_build_object('schedule', s.name, 'code', p_code, 'message', left(coalesce(p_message, ''), 1000))
+		), 'pending', 0, v_now, v_now
+	FROM schedules s, find_schedule_rules(s) r, LATERAL (
 		SELECT DISTINCT jsonb_array_elements_text(
-			coalesce((SELECT v.notify -> 'failure' FROM dag_versions v WHERE v.dag_id = v_dag.id AND v.version = v_version), '[]')
-			|| coalesce((SELECT n.rules -> 'failure' FROM notification_defaults n WHERE n.id = 1), '[]')
+			coalesce(r.o_rules -> p_event, '[]') || coalesce((SELECT n.rules -> p_event FROM notification_defaults n WHERE n.id = 1), '[]')
 		) AS name
-	) t;
+	) t
+	WHERE s.id = p_schedule_id
+	ON CONFLICT (id) DO NOTHING;
+END
+$$;
+
+-- A deadline has the id of a run, of a firing that waits, or of an event that waits for other sources.
+CREATE FUNCTION notify_missed_deadline(p_id uuid) RETURNS void
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_uncovered text := 'its sources have not covered its interval';
+BEGIN
+	-- A firing may become a run at any moment, so one statement looks for both.
+	PERFORM (SELECT queue_notifications(r, 'deadline') FROM runs r WHERE r.id = p_id AND r.finished_at IS NULL), (
+		SELECT notify_due_time(
+			f.schedule_id, f.id, coalesce((jsonb_path_query_first(f.causes, '$[*].times') ->> 'due_at')::timestamptz, f.due_at),
+			f.created_at, 'deadline', CASE WHEN f.is_held THEN 'waits_for_sources' ELSE 'waits_for_runs' END,
+			CASE WHEN f.is_held THEN v_uncovered ELSE 'it waits for earlier runs' END
+		) FROM schedule_firings f WHERE f.id = p_id AND f.state = 'waiting'
+	), (
+		SELECT notify_due_time(
+			e.schedule_id, e.id, (e.facts #>> '{times,due_at}')::timestamptz, e.created_at, 'deadline', 'waits_for_sources', v_uncovered
+		) FROM schedule_events e WHERE e.id = p_id
+	);
+END
+$$;
+
+-- A firing that could not start anything is notified like a failed run.
+CREATE FUNCTION notify_failed_firing() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	PERFORM notify_due_time(NEW.schedule_id, NEW.id, NEW.due_at, NEW.created_at, 'failure', NEW.reason, NEW.message);
 	RETURN NULL;
 END
 $$;

@@ -13,7 +13,7 @@ BEGIN
 	RETURN ARRAY(
 		SELECT s.id FROM schedules s
 		WHERE s.after_enabled IS NOT NULL AND s.spec -> 'after' @> v_sources
-			AND s.after_enabled AND coalesce(s.end_at >= now(), true)
+			AND s.after_enabled AND coalesce(s.end_at >= now(), true) AND NOT s.spec ?| ARRAY['cron', 'every', 'solar']
 	);
 END
 $$;
@@ -35,8 +35,31 @@ LANGUAGE sql IMMUTABLE
 AS $$
 	SELECT jsonb_strip_nulls(jsonb_build_object(
 		'runId', p_run.id, 'depth', p_run.event_depth,
-		'isBackfill', CASE WHEN p_run.backfill_limit IS NOT NULL OR NOT p_run.moves_aliases THEN true END
+		'isBackfill', CASE WHEN p_run.backfill_limit IS NOT NULL OR NOT p_run.moves_aliases THEN true END,
+		'isExtra', CASE WHEN p_run.schedule_name = '' THEN true END
 	))
+$$;
+
+-- The schedules that hear of a run's success. One with several DAG sources also hears of a backfill for a due time that it
+-- still owes, because the runs of its other sources may be waiting for it.
+CREATE FUNCTION find_run_listeners(p_name text, p_run runs) RETURNS uuid[]
+LANGUAGE plpgsql STABLE
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_all uuid[] := find_listeners('dag', to_jsonb(p_name), false);
+BEGIN
+	IF cardinality(v_all) = 0 OR NOT run_event_facts(p_run) ? 'isBackfill' THEN
+		RETURN v_all;
+	END IF;
+	RETURN ARRAY(
+		SELECT unnest(find_listeners('dag', to_jsonb(p_name), true))
+		UNION
+		SELECT s.id FROM schedules s
+		WHERE s.id = ANY (v_all) AND jsonb_array_length(jsonb_path_query_array(s.spec, '$.after[*].dag')) > 1
+			AND owes_interval(s, (p_run.context ->> 'interval_start')::timestamptz, (p_run.context ->> 'due_at')::timestamptz)
+	);
+END
 $$;
 
 -- Releases the schedules that wait for this run, and writes its event. Without either, it costs four index look-ups.
@@ -58,7 +81,7 @@ BEGIN
 	-- A follower gets the event under the name that it uses, which may be a former one.
 	v_names := ARRAY(
 		SELECT n FROM unnest(list_dag_names(NEW.dag_id)) n
-		WHERE cardinality(find_listeners('dag', to_jsonb(n), v_facts ? 'isBackfill')) > 0
+		WHERE cardinality(find_run_listeners(n, NEW)) > 0
 	);
 	IF cardinality(v_names) = 0 OR NOT is_whole_run(NEW) THEN
 		RETURN NULL;
@@ -68,7 +91,7 @@ BEGIN
 	END IF;
 	-- A run without a due time stands for the moment of its submission.
 	v_at := to_char(NEW.created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
-	PERFORM write_events(find_listeners('dag', to_jsonb(n), v_facts ? 'isBackfill'), 'dag:' || n, v_facts || jsonb_build_object(
+	PERFORM write_events(find_run_listeners(n, NEW), 'dag:' || n, v_facts || jsonb_build_object(
 		'times', coalesce(NEW.context - 'parameters', jsonb_build_object(
 			'due_at', v_at, 'due_date', left(v_at, 10), 'interval_start', v_at, 'interval_end', v_at,
 			'interval_date', left(v_at, 10)

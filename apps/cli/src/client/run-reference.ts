@@ -8,6 +8,9 @@ const beginning = /^[0-9a-f][0-9a-f-]{0,34}$/i
 export const runArgument = ['<run>', 'run id, id prefix, or latest'] as const
 export const taskArgument = ['<task>', 'task id; for a run, also an id prefix or latest'] as const
 
+export const mayBeRun = (text: string): boolean =>
+  text === 'latest' || wholeId.test(text) || beginning.test(text)
+
 /**
  * The id of the run that the user means: `latest`, an id, or the beginning of one as long as no other run has it too.
  * Whatever else is given goes to the server, which says best what is wrong with it.

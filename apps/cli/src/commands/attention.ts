@@ -69,6 +69,10 @@ const wordings: Record<
     `schedule ${subject} is held by a failed due time, with ${counted(count, 'firing')} waiting`,
     run === undefined ? `schedules release ${quoted(subject)}` : `rerun ${run}`,
   ],
+  missing_sources: ({ subject, source, count }) => [
+    `schedule ${subject} holds ${counted(count, 'due time')}, because intervals of ${source} are missing`,
+    `explain ${quoted(subject)}`,
+  ],
   missing_intervals: ({ subject, count, backfill }) => [
     `schedule ${subject} has not covered ${counted(count, 'due time')}`,
     backfill === undefined ? `schedules show ${quoted(subject)}` : formatBackfill(backfill),

@@ -5,6 +5,7 @@ import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { defineClientCommand } from '../define-command.ts'
 import { backfillSummary, backfillTable } from '../output/backfill-lines.ts'
+import { collect } from '../setting-options.ts'
 import { paramOption, type ParamFlags, wholeNumber } from './options.ts'
 import { whenOf, type AddFlags } from './schedule-body.ts'
 
@@ -13,6 +14,9 @@ interface BackfillFlags
   readonly from: string
   readonly to: string
   readonly schedule?: string
+  readonly fromOperator?: readonly string[]
+  readonly toOperator?: readonly string[]
+  readonly only?: readonly string[]
   readonly reprocess?: string
   readonly limit?: number
   readonly maxActive?: number
@@ -28,7 +32,17 @@ const timeoutMs = 600_000
 export const backfillCommands: AddCommands = (program, { io }) => {
   defineClientCommand(program, 'backfill', { group: 'Runs', json: 'backfill' })
     .description('run a DAG for past scheduled times that have no run; safe to repeat')
-    .commonOptions('--from', '--to', '--plan', '--max-active', '--param', '--cancel')
+    .commonOptions(
+      '--from',
+      '--to',
+      '--plan',
+      '--max-active',
+      '--param',
+      '--from-operator',
+      '--to-operator',
+      '--only',
+      '--cancel',
+    )
     .examples(
       'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --plan',
       'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --max-active 1 --reprocess failed',
@@ -56,6 +70,13 @@ export const backfillCommands: AddCommands = (program, { io }) => {
         "which finished runs to repeat; missing runs only the schedule's gaps",
       ).choices(reprocessKinds),
     )
+    .option('--from-operator <operator>', 'run this operator and everything downstream; repeatable', collect)
+    .option('--to-operator <operator>', 'run this operator and everything upstream; repeatable', collect)
+    .addOption(
+      new Option('--only <operator>', 'run only this operator; repeatable')
+        .argParser(collect)
+        .conflicts(['fromOperator', 'toOperator']),
+    )
     .option('--no-cache', 'recompute every operator, and replace what the cache holds')
     .option('--move-aliases', 'let deployments move their aliases (default: what is served stays as it is)')
     .addOption(paramOption())
@@ -69,6 +90,9 @@ export const backfillCommands: AddCommands = (program, { io }) => {
         'plan',
         'reprocess',
         'limit',
+        'fromOperator',
+        'toOperator',
+        'only',
       ]),
     )
     .action(async (dag: string, flags: BackfillFlags) => {
@@ -91,6 +115,11 @@ const bodyOf = (flags: BackfillFlags): object => ({
   when: (flags.cron ?? flags.every ?? flags.timezone) === undefined ? undefined : whenOf(flags),
   version: flags.dagVersion,
   parameters: flags.param,
+  operators: (flags.fromOperator ?? flags.toOperator ?? flags.only) && {
+    from: flags.fromOperator,
+    to: flags.toOperator,
+    only: flags.only,
+  },
   reprocess: flags.reprocess,
   limit: flags.limit,
   max_active: flags.maxActive,

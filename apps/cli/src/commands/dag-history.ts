@@ -21,6 +21,8 @@ interface ChangeFlags extends RangeFlags {
   readonly all?: boolean
   readonly plan?: boolean
   readonly newest?: boolean
+  readonly fromOperator?: string
+  readonly only?: string
   readonly superseded?: boolean
 }
 
@@ -56,9 +58,15 @@ export function addHistoryCommands(dags: Command, cli: Cli): void {
     .examples(
       'celeriac dags rerun sales --from 2026-01-01 --plan',
       'celeriac dags rerun sales --from 2026-01-01 --until 2026-02-01 --newest',
+      'celeriac dags rerun sales --all --newest --from-operator load',
     )
     .jsonNote('Also printed when some runs are refused (exit code 1).')
-    .addOption(stateOption('which runs to rerun (default: failed)', ['failed', 'cancelled']))
+    .addOption(stateOption('which runs to rerun (default: failed)', ['failed', 'cancelled', 'succeeded']))
+    .option(
+      '--from-operator <operator>',
+      'rerun this operator and everything downstream; with --newest, failed keeps what has succeeded',
+    )
+    .addOption(new Option('--only <operator>', 'rerun only this operator').conflicts('fromOperator'))
     .option('--newest', 'replace runs of older versions with new runs of the newest version')
     .option('--superseded', 'also rerun runs that were replaced, or whose due time has a later run')
     .action((dag: string, flags: ChangeFlags) => change('rerun', dag, [flags.state ?? 'failed'], flags, cli))
@@ -83,10 +91,15 @@ async function change(
   const { all, from, to, until, plan = false, newest, superseded } = flags
   if (all !== true && !plan && (from ?? to ?? until) === undefined)
     throw usageFault('choose the runs with --from and --until, or pass --all')
+  const part = flags.only === undefined ? { from: flags.fromOperator } : { from: flags.only, only: true }
+  if (flags.state === 'succeeded' && part.from === undefined)
+    throw usageFault(
+      'nothing has failed in runs that succeeded; name an operator with --from-operator or --only',
+    )
   const client = await connect(flags)
   const runs = await findRuns(client, dag, states, flags, io)
   const send = async (ids: readonly string[], isPlan: boolean): Promise<ChangedRunView[]> => {
-    const body = { action, runs: ids, newest, superseded, dry_run: isPlan }
+    const body = { action, runs: ids, newest, superseded, ...part, dry_run: isPlan }
     if (!isPlan || action === 'cancel') return (await client.changeRuns(body)).items
     return (await client.changeRuns({ ...body, details: true }, { timeoutMs: null })).items
   }

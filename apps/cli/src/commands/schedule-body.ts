@@ -53,11 +53,9 @@ function whenWithAfter(flags: AddFlags): object {
     throw usageFault('--after previous cannot be combined with other sources')
   if (isPrevious) return { ...whenOf(flags), after: 'previous' }
   const sources = after.map((source) => sourceOf(source, afterBackfills))
-  if ([cron, timezone, every, solar, at].some((value) => value !== undefined))
-    throw usageFault(
-      'a schedule starts on events or at due times; beside --cron, --every or --solar, use only --after previous',
-    )
-  return { after: sources }
+  if ([cron, timezone, every, solar, at].every((value) => value === undefined)) return { after: sources }
+  if (sources.every((source) => 'dag' in source)) return { ...whenOf(flags), after: sources }
+  throw usageFault('beside --cron, --every or --solar, use only --after dag:NAME or --after previous')
 }
 
 function sourceOf(written: string, backfills: boolean | undefined): object {

@@ -75,7 +75,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     })
 
   defineClientCommand(schedules, 'release', { json: 'schedule' })
-    .description('let a schedule go on although the previous due time has not succeeded')
+    .description('let a schedule go on without the previous due time, or the intervals that its sources lack')
     .examples('celeriac schedules release nightly')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
@@ -121,7 +121,7 @@ function addCommand(schedules: Command, cli: Cli): void {
     .option('--at <north,east>', 'latitude and longitude for --solar, such as 52.5,13.4')
     .option(
       '--after <source>',
-      'start on events: dag:NAME, dataset:NAME or drift:MODEL; repeat it to wait for all. With due times, previous holds each run until the one before has succeeded',
+      'start on events: dag:NAME, dataset:NAME or drift:MODEL; repeat it to wait for all. With due times, dag:NAME holds each run until that DAG has covered its interval, and previous until the one before has succeeded',
       (source: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), source],
     )
     .option('--after-backfills', 'let runs of backfills count as events too')

@@ -25,7 +25,7 @@ export const formatBackfill = ({
   from,
   to,
   reprocess,
-}: MissingIntervalsView['backfill']): string =>
+}: Record<keyof MissingIntervalsView['backfill'], string>): string =>
   `backfill ${shellWord(dag)}${schedule === dag ? '' : ` --schedule ${shellWord(schedule)}`} --from ${shortest(from)} --to ${shortest(to)} --reprocess ${reprocess}`
 
 export const backfillTable = ({ items }: BackfillView, io: Io): string =>

@@ -1,5 +1,6 @@
 import type { DocumentScheduleView, FiringView, ScheduleEventView, ScheduleView } from '@celeriac/contracts'
-import { isFinalRunState } from '@celeriac/core'
+import { isFinalRunState, startsOnEvents, type JsonObject } from '@celeriac/core'
+import { shellWord } from '../commands/new-file.ts'
 import type { Io } from '../io.ts'
 import { describeIntervals, formatBackfill } from './backfill-lines.ts'
 import { legible } from './legible.ts'
@@ -26,7 +27,8 @@ export const zoneOf = ({ when }: Pick<ScheduleView, 'when'>): string => text(whe
 
 type Fields = Readonly<Record<string, unknown>>
 
-const followsEvents = ({ when }: Pick<ScheduleView, 'when'>): boolean => Array.isArray(when['after'])
+const followsEvents = ({ when }: Pick<ScheduleView, 'when'>): boolean =>
+  startsOnEvents({ spec: when as JsonObject })
 
 /** `dag ingest`, `dataset 7`, `drift churn`. */
 function sourceText(source: Fields): string {
@@ -48,7 +50,8 @@ const eventFacts = (event: ScheduleEventView): string =>
 /** `cron 0 2 * * *`, `every 1h after previous`, `sunset 51.48, 0`, `after dag ingest and dataset 7`. */
 export function whenText({ when }: Pick<ScheduleView, 'when'>): string {
   const { after } = when
-  if (Array.isArray(after)) return `after ${(after as readonly Fields[]).map(sourceText).join(' and ')}`
+  if (Array.isArray(after))
+    return `${followsEvents({ when }) ? '' : `${timesText(when)} `}after ${(after as readonly Fields[]).map(sourceText).join(' and ')}`
   return `${timesText(when)}${after === 'previous' ? ' after previous' : ''}`
 }
 
@@ -83,7 +86,8 @@ const nextText = (schedule: ScheduleView): string => {
 
 /** The sources without news, or the due time that has not succeeded. */
 function waitText(schedule: ScheduleView): string {
-  const { previous, sources = [] } = schedule.waits_for ?? {}
+  const { previous, sources = [], held_since: since } = schedule.waits_for ?? {}
+  if (since !== undefined) return `its sources since ${zonedTime(since, zoneOf(schedule))}`
   if (previous) return `${zonedTime(previous.due_at, zoneOf(schedule))} (${previous.state ?? 'no run'})`
   return sources.flatMap(({ source, news }) => (news === null ? [sourceText(source)] : [])).join(', ')
 }
@@ -105,6 +109,22 @@ function waitFacts(schedule: ScheduleView, zone: string): (readonly [string, str
   if (state !== null && !isFinalRunState(state)) return facts
   const repeat = state === null ? 'backfill that due time' : `celeriac rerun ${runId}`
   return [...facts, ['to go on', `${repeat}, or celeriac schedules release ${schedule.name}`]]
+}
+
+/** The intervals that each source still has to cover, and the commands that end the wait. */
+function coverageFacts(schedule: ScheduleView): (readonly [string, string])[] {
+  const { coverage = [] } = schedule.waits_for ?? {}
+  const facts: (readonly [string, string])[] = []
+  for (const { dag, held, missing, expected, run_id: runId, backfill } of coverage) {
+    facts.push(['held', `${held === 1 ? '1 due time waits' : `${held} due times wait`} for dag ${dag}`])
+    if (expected.length > 0) facts.push(['expected', describeIntervals(expected)])
+    if (missing.length > 0) facts.push(['missing', describeIntervals(missing)])
+    if (backfill !== undefined) facts.push(['to fill', `celeriac ${formatBackfill(backfill)}`])
+    if (runId !== undefined) facts.push(['to rerun', `celeriac rerun ${runId}`])
+  }
+  if (!followsEvents(schedule) && coverage.some(({ missing }) => missing.length > 0))
+    facts.push(['to go on', `without them: celeriac schedules release ${shellWord(schedule.name)}`])
+  return facts.map(([name, value]) => [name, legible(value)])
 }
 
 const failureColumn = (io: Io) => ({
@@ -175,6 +195,7 @@ export function scheduleLines(schedule: ScheduleView): readonly string[] {
       schedule.last_due_at === null ? 'never' : `${zonedTime(schedule.last_due_at, zone)} ${zone}`,
     ],
     ...waitFacts(schedule, zone),
+    ...coverageFacts(schedule),
     ...missingFacts(schedule),
     ...(schedule.failure
       ? [

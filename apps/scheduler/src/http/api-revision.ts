@@ -46,6 +46,7 @@ const newerKinds = [
   ['missing_intervals', 3, 'schedules', (names: string) => `intervals of ${names} are missing`],
   ['failed_items', 3, 'runs', (names: string) => `items of ${names} have failed`],
   ['skipped_events', 3, 'schedules', (names: string) => `events of ${names} were skipped`],
+  ['missing_sources', 4, 'schedules', (names: string) => `sources of ${names} are missing`],
   ['no_fitting_worker', 4, 'runs', (names: string) => `operators of ${names} fit no live worker`],
   ['doubtful_runs', 4, 'runs', (names: string) => `runs of ${names} have doubtful results`],
   ['worse_model', 4, 'models', (names: string) => `the live error of ${names} is worse`],

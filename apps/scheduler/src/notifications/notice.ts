@@ -37,7 +37,7 @@ export function noticeOf(
   { id, runId, event, run, createdAt }: NotificationRecord,
   publicUrl: string | null,
 ): Notice {
-  if (run.firing !== undefined) return firingNotice({ id, runId, run, createdAt }, run.firing)
+  if (run.firing !== undefined) return firingNotice({ id, runId, event, run, createdAt }, run.firing)
   const { type, verb: usualVerb } = wording[event]
   const verb = event === 'failure' && run.isTimedOut ? 'timed out' : usualVerb
   const approval = run.approval && approvalData(runId, run.approval)
@@ -107,18 +107,34 @@ const approvalText = (approval: ReturnType<typeof approvalData>): string[] => [
 ]
 
 function firingNotice(
-  { id, runId, run, createdAt }: Pick<NotificationRecord, 'id' | 'runId' | 'run' | 'createdAt'>,
+  {
+    id,
+    runId,
+    event,
+    run,
+    createdAt,
+  }: Pick<NotificationRecord, 'id' | 'runId' | 'event' | 'run' | 'createdAt'>,
   { schedule, code, message }: NonNullable<NotifiedRun['firing']>,
 ): Notice {
+  const isLate = event === 'deadline'
   const error = { code, message: maskText(message) }
   const data = { schedule, firing_id: runId, dag: run.dag, due_at: run.dueAt, error }
   const paragraphs = [
-    `The schedule ${schedule} was due at ${run.dueAt} and could not start anything.`,
+    `The schedule ${schedule} was due at ${run.dueAt} and ${isLate ? 'has not started by its deadline' : 'could not start anything'}.`,
     `${error.message} (${code})`,
     `For more: celeriac schedules show ${schedule}`,
   ]
-  const payload = { type: 'schedule.failed', timestamp: isoOf(createdAt), data }
-  return { id, subject: `schedule ${schedule} failed`, text: paragraphs.join('\n\n'), payload }
+  const payload = {
+    type: isLate ? 'schedule.deadline_missed' : 'schedule.failed',
+    timestamp: isoOf(createdAt),
+    data,
+  }
+  return {
+    id,
+    subject: `schedule ${schedule} ${wording[event].verb}`,
+    text: paragraphs.join('\n\n'),
+    payload,
+  }
 }
 
 const operatorText = ({ id, state, attempt, code, message }: NotifiedRun['operators'][number]): string =>

@@ -39,6 +39,8 @@ export const backfillRoutes: readonly Route<BackfillDeps>[] = [
       'NOT_FOUND_DAG',
       'CONFLICT_DAG_ARCHIVED',
       'NOT_FOUND_SCHEDULE',
+      'NOT_FOUND_OPERATOR',
+      'CONFLICT_OUTPUTS_UNAVAILABLE',
       'VALIDATION_DATASET_MISSING',
       'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',

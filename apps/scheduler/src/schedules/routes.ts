@@ -198,8 +198,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   defineRoute('POST /api/v1/schedules/{name}/release', {
     operationId: 'releaseSchedule',
     summary:
-      'Lets a schedule with `after: previous` go on although the due time that it waits for has not succeeded.',
-    description: 'The run of that due time must have ended. The next firing starts within a second.',
+      'Lets a schedule go on without the previous due time, or without the intervals that its sources are missing.',
+    description: 'The runs that it waits for must have ended. The next firing starts within a second.',
     access: 'editor',
     ownership: 'schedule',
     audit: {

@@ -301,7 +301,8 @@ test.each([
   [{ when: { after: [{ dag: 'nobody' }] } }, 422, 'when.after[0]: there is no DAG nobody'],
   [{ when: { after: [{ dag: 'nobody' }] }, catch_up: 'all' }, 422, 'events are never missed'],
   [{ when: { after: [{ dag: 'nobody' }] }, end_at: '2020-01-01T00:00:00Z' }, 422, 'never comes due'],
-  [{ when: { every: '1h', after: [{ dag: 'nobody' }] } }, 400, 'stands in place of them'],
+  [{ when: { every: '1h', after: [{ dag: 'nobody' }] } }, 422, 'there is no DAG nobody'],
+  [{ when: { every: '1h', after: [{ drift: 'churn' }] } }, 400, 'or a list of DAGs'],
 ])('%j is refused', async (fields, status, advice) => {
   const answer = await send('PUT', `/${aName()}`, { target: task, ...fields })
   expect([answer.status, JSON.stringify(answer.body)]).toEqual([status, expect.stringContaining(advice)])

@@ -17,6 +17,7 @@ export interface BulkWish {
   readonly action: ChangedRunsView['action']
   /** Fixed when the dialog opens, because the list behind it keeps changing. */
   readonly ids: readonly string[]
+  readonly succeededIds: readonly string[]
 }
 
 /** The buttons that rerun or cancel the selected runs. */
@@ -26,8 +27,9 @@ export function BulkActions({ runs, only, onDone }: BulkActionsProps) {
   const [wish, setWish] = useState<BulkWish | null>(null)
   const idsIn = (...states: readonly RunView['state'][]): string[] =>
     runs.filter(({ state }) => states.includes(state)).map(({ id }) => id)
+  const [failedIds, succeededIds] = [idsIn('failed', 'cancelled'), idsIn('succeeded')]
   const choices = [
-    { action: 'rerun', icon: RotateCw, ids: idsIn('failed', 'cancelled') },
+    { action: 'rerun', icon: RotateCw, ids: failedIds.length > 0 ? failedIds : succeededIds },
     { action: 'cancel', icon: Ban, ids: idsIn('queued', 'running') },
   ] as const
   return (
@@ -39,7 +41,7 @@ export function BulkActions({ runs, only, onDone }: BulkActionsProps) {
             key={action}
             icon={icon}
             whyNot={whyNot ?? (ids.length === 0 ? t(`bulk.${action}.none`) : null)}
-            onPress={() => setWish({ action, ids })}
+            onPress={() => setWish({ action, ids, succeededIds })}
           >
             {t(`bulk.${action}.button`, { count: ids.length })}
           </Button>

@@ -3,8 +3,8 @@ import { useMutation, useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { api } from '../api/client.ts'
-import { refresh } from '../api/queries.ts'
+import { api, requests } from '../api/client.ts'
+import { refresh, useRead } from '../api/queries.ts'
 import { Progress } from '../learn/progress.tsx'
 import { Tag } from '../learn/tag.tsx'
 import { RunImpact } from '../run/again/run-impact.tsx'
@@ -19,29 +19,45 @@ import { Loaded } from '../ui/loaded.tsx'
 import { Stack } from '../ui/page.tsx'
 import { Table } from '../ui/table.tsx'
 import styles from './bulk.module.css'
+import { namesOperator, ScopeFields, type Scope } from './scope-fields.tsx'
 
 export interface BulkDialogProps {
   readonly action: ChangedRunsView['action']
   readonly ids: readonly string[]
+  /** These are rerun too once an operator is chosen. */
+  readonly succeededIds?: readonly string[]
   readonly onClose: (hasChanged: boolean) => void
 }
 
 const isChanged = ({ outcome }: ChangedRunView): boolean => outcome !== 'skipped' && outcome !== 'refused'
 
 /** Shows what will happen to each run, does it in the order of that plan, and shows what happened. */
-export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
+export function BulkDialog({ action, ids: givenIds, succeededIds, onClose }: BulkDialogProps) {
   const { t } = useTranslation(['dags', 'common'])
   const [options, setOptions] = useState({ newest: false, superseded: false })
+  const [chosen, setChosen] = useState<Scope | null>(null)
+  const usual: Scope = { kind: options.newest ? 'all' : 'failed', operator: '' }
+  const scope = chosen === null || chosen.kind === 'all' ? usual : chosen
+  const isPart = namesOperator(scope)
+  const part =
+    scope === usual ? {} : { from: isPart ? scope.operator : 'failed', only: scope.kind === 'only' }
+  const ids = isPart ? [...new Set([...givenIds, ...(succeededIds ?? [])])] : givenIds
   const [done, setDone] = useState<ReadonlyMap<string, ChangedRunView>>(new Map())
   const plan = useQuery({
-    queryKey: ['run-changes', action, ids, options],
+    queryKey: ['run-changes', action, ids, options, part],
     queryFn: () =>
-      api.changeRuns({ action, runs: ids, ...options, dry_run: true, details: true }, { timeoutMs: null }),
+      api.changeRuns(
+        { action, runs: ids, ...options, ...part, dry_run: true, details: true },
+        { timeoutMs: null },
+      ),
     placeholderData: (previous) => previous,
     staleTime: Infinity,
     gcTime: 0,
   })
   const planned = plan.data?.items ?? []
+  const [dag, otherDag] = new Set(planned.flatMap((item) => item.dag_name ?? []))
+  const isOff = action !== 'rerun' || dag === undefined || otherDag !== undefined
+  const operators = useRead(requests.getDag(dag ?? '-'), { isOff }).data?.operators ?? []
   const wanted = planned.filter(isChanged)
   // `work.isPending` arrives a moment later, which is too late for the second half of a double click.
   const isWorking = useRef(false)
@@ -50,7 +66,7 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
       // The server finishes this one request even if the page is closed.
       const runs = wanted.map(({ run_id: id }) => id)
       const { items } = await api.changeRuns(
-        { action, runs, ...options, complete: true },
+        { action, runs, ...options, ...part, complete: true },
         { timeoutMs: null },
       )
       setDone(new Map(items.map((item) => [item.run_id, item])))
@@ -96,7 +112,7 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
       }
     >
       <Stack>
-        {work.isIdle && <p>{t(options.newest ? 'bulk.rerun.order' : `bulk.${action}.meaning`)}</p>}
+        {work.isIdle && <p>{t(options.newest || isPart ? 'bulk.rerun.order' : `bulk.${action}.meaning`)}</p>}
         {work.isIdle && action === 'rerun' && outdated > 0 && (
           <div>
             <Checkbox
@@ -108,6 +124,14 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
               {t(options.newest ? 'bulk.newestOn' : 'bulk.newestOff', { count: outdated })}
             </p>
           </div>
+        )}
+        {work.isIdle && action === 'rerun' && (
+          <ScopeFields
+            scope={scope}
+            kinds={[...(options.newest ? (['all'] as const) : []), 'failed', 'from', 'only']}
+            operators={operators}
+            onChange={setChosen}
+          />
         )}
         {work.isIdle && hasSuperseded && (
           <Checkbox

@@ -19,7 +19,7 @@ export interface AfterFieldProps {
 
 const sourceKinds = ['dag', 'dataset', 'drift'] as const
 
-/** `schedule.after`: a timed schedule can wait for its previous run, and any other starts on events. */
+/** `schedule.after`: a timed schedule can wait for its previous run or for other DAGs, and any other starts on events. */
 export function AfterField({ schedule, onChange }: AfterFieldProps) {
   const { t } = useTranslation('editor')
   const { after, cron, every, solar } = objectIn(schedule)
@@ -42,10 +42,14 @@ export function AfterField({ schedule, onChange }: AfterFieldProps) {
           )}
         </FieldFrame>
       )}
-      {(!isTimed || sources.length > 0) && (
-        <FieldFrame label={t('dag.after')} description={t('dag.afterMore')}>
+      {(!isTimed || after !== 'previous') && (
+        <FieldFrame
+          label={t(isTimed ? 'dag.covered' : 'dag.after')}
+          description={t(isTimed ? 'dag.coveredMore' : 'dag.afterMore')}
+        >
           {() => (
             <SourceList
+              isTimed={isTimed}
               sources={sources}
               onChange={(next) => onChange(next.length === 0 ? undefined : next)}
             />
@@ -57,17 +61,20 @@ export function AfterField({ schedule, onChange }: AfterFieldProps) {
 }
 
 interface SourceListProps {
+  /** A schedule with times can wait only for DAGs. */
+  readonly isTimed?: boolean
   readonly sources: readonly JsonValue[]
   readonly onChange: (sources: readonly JsonValue[]) => void
 }
 
-export function SourceList({ sources, onChange }: SourceListProps) {
+export function SourceList({ isTimed = false, sources, onChange }: SourceListProps) {
   const { t } = useTranslation('editor')
   return (
     <div className={styles['rows']}>
       {sources.map((source, at) => (
         <Source
           key={at}
+          isTimed={isTimed}
           number={at + 1}
           source={source}
           onChange={(next) => onChange(sources.with(at, next))}
@@ -75,20 +82,21 @@ export function SourceList({ sources, onChange }: SourceListProps) {
         />
       ))}
       <Button icon={Plus} look="quiet" onPress={() => onChange([...sources, { dag: '' }])}>
-        {t('dag.addSource')}
+        {t(isTimed ? 'dag.addCovering' : 'dag.addSource')}
       </Button>
     </div>
   )
 }
 
 interface SourceProps {
+  readonly isTimed: boolean
   readonly number: number
   readonly source: JsonValue
   readonly onChange: (source: JsonValue) => void
   readonly onRemove: () => void
 }
 
-function Source({ number, source, onChange, onRemove }: SourceProps) {
+function Source({ isTimed, number, source, onChange, onRemove }: SourceProps) {
   const { t } = useTranslation('editor')
   const id = useId()
   const fields = objectIn(source)
@@ -105,6 +113,7 @@ function Source({ number, source, onChange, onRemove }: SourceProps) {
         className={styles['input']}
         aria-label={t('dag.sourceKind', { number })}
         value={kind}
+        disabled={isTimed && kind === 'dag'}
         onChange={({ target }) => onChange({ [target.value]: '' })}
       >
         {sourceKinds.map((each) => (

@@ -16,6 +16,8 @@ const kinds = {
   failed_firings: 'the latest `count` firings of the schedule `subject` started nothing',
   skipped_events: '`count` firings of the schedule `subject` were skipped, and used up their events',
   held_schedule: 'the schedule `subject` waits for a due time that failed; `count` firings wait behind it',
+  missing_sources:
+    '`count` due times of the schedule `subject` wait for `intervals` that the DAG `source` has not covered',
   missing_intervals: 'no run has covered `count` due times of the schedule `subject`',
   parked_messages: '`count` messages are parked',
   undelivered_notifications: '`count` notifications did not reach the target `subject`',
@@ -55,6 +57,7 @@ const itemSchema = z.object({
   operator_id: z.string().optional().describe('The operator that failed first, or that asks.'),
   task_id: z.string().optional().describe('The latest failed call.'),
   version: z.number().int().optional().describe('The version of the model.'),
+  source: z.string().optional().describe('The DAG that the schedule waits for.'),
   intervals: missingIntervalsSchema.shape.intervals.optional(),
   backfill: missingIntervalsSchema.shape.backfill.optional(),
 })

@@ -5,6 +5,7 @@ import { instantSchema } from './common.ts'
 import { dayOrTimeSchema, givenParametersSchema } from './run-context.ts'
 import { scheduleNameSchema } from './schedules.ts'
 import { impactFields } from './run-impact.ts'
+import { selectionFields } from './run-plans.ts'
 import { named } from './schema-registry.ts'
 
 export const reprocessKinds = ['none', 'failed', 'unknown', 'all', 'missing'] as const
@@ -22,6 +23,13 @@ export const backfillBodySchema = named(
     when: scheduleSpecSchema.optional(),
     version: z.int32().positive().optional().describe("DAG version. Default: the schedule's, or the newest."),
     parameters: givenParametersSchema.optional(),
+    operators: z
+      .strictObject({ from: selectionFields.from, to: selectionFields.to, only: selectionFields.only })
+      .refine(({ from, to, only }) => (from ?? to ?? only) !== undefined, 'give from, to or only')
+      .optional()
+      .describe(
+        'Runs only a part of the DAG, also for due times that have a run. Upstream outputs come from that run.',
+      ),
     reprocess: z
       .enum(reprocessKinds)
       .default('none')

@@ -16,6 +16,15 @@ export const changeRunsBodySchema = named(
       .describe(
         'True: a run of an older version is replaced by a new run of the newest, with its times, values and trigger.',
       ),
+    from: z
+      .string()
+      .min(1)
+      .max(500)
+      .optional()
+      .describe(
+        'As for one run: the operator to rerun from, also in runs that succeeded, or `failed`. With it, a replacement keeps the outputs of the other operators.',
+      ),
+    only: z.boolean().optional().describe('Rerun only that operator, not its downstream operators.'),
     superseded: z
       .boolean()
       .default(false)

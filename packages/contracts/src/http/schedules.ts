@@ -137,7 +137,38 @@ const scheduleEventSchema = named(
 )
 export type ScheduleEventView = z.output<typeof scheduleEventSchema>
 
+const intervalsSchema = z.array(z.object({ start: instantSchema, end: instantSchema }))
+
+const sourceCoverageSchema = z.object({
+  dag: z.string().describe('The source.'),
+  held: count.describe('The due times that wait for it.'),
+  missing: intervalsSchema.describe(
+    'The first 100 stretches of time that it has failed or dropped, or never had to run.',
+  ),
+  expected: intervalsSchema.describe('The first 100 stretches that it is running, or that are not due yet.'),
+  run_id: z.string().optional().describe('A run that has failed in the missing time.'),
+  backfill: z
+    .object({
+      dag: z.string(),
+      schedule: z.string(),
+      from: instantSchema,
+      to: instantSchema,
+      reprocess: z.literal('failed'),
+    })
+    .optional()
+    .describe('The backfill that fills the missing time: the DAG, and the body of the request.'),
+})
+
 const waitsForSchema = z.object({
+  held_since: instantSchema
+    .optional()
+    .describe('For a schedule with due times and sources: the oldest due time that waits for them.'),
+  coverage: z
+    .array(sourceCoverageSchema)
+    .optional()
+    .describe(
+      'The sources that have not covered the interval of a waiting due time. Lists of schedules leave it out.',
+    ),
   sources: z
     .array(
       z.object({
@@ -166,9 +197,9 @@ const waitsForSchema = z.object({
 
 export const missingIntervalsSchema = z.object({
   count: count.describe('The due times that are missing. Counting stops at 1,000.'),
-  intervals: z
-    .array(z.object({ start: instantSchema, end: instantSchema }))
-    .describe('The first 100 stretches of time that no run has covered or is about to cover.'),
+  intervals: intervalsSchema.describe(
+    'The first 100 stretches of time that no run has covered or is about to cover.',
+  ),
   backfill: z
     .object({
       dag: z.string(),
@@ -187,7 +218,7 @@ export const scheduleSchema = named(
     team: ownerField,
     name: z.string(),
     when: jsonObjectSchema.describe(
-      '`{cron, timezone}`, `{every}` or `{solar}`, perhaps with `after: previous`; or `{after: [sources]}`.',
+      '`{cron, timezone}`, `{every}` or `{solar}`, perhaps with `after`; or only `{after: [sources]}`.',
     ),
     target: jsonObjectSchema.describe('`{dag, …}` or `{task, …}`.'),
     arguments_hidden: z
@@ -264,7 +295,7 @@ export const firingSchema = named(
     state: z
       .enum(firingStates)
       .describe(
-        '`waiting` for earlier ones; `started`: the run exists, the task is sent; `skipped` by a policy; `failed`: could not be started.',
+        '`waiting` for earlier ones or for its sources; `started`: the run exists, the task is sent; `skipped` by a policy; `failed`: could not be started.',
       ),
     reason: z
       .string()
@@ -275,7 +306,9 @@ export const firingSchema = named(
     message: z
       .string()
       .nullable()
-      .describe('The error message of a failed firing, or how many due times were skipped.'),
+      .describe(
+        'The error message of a failed firing, how many due times were skipped, or a warning about its causes.',
+      ),
     warnings: z
       .array(z.string())
       .optional()

@@ -74,6 +74,11 @@ export interface IntervalRunsQuery {
   readonly ranges: readonly Interval[]
 }
 
+/** An interval that a schedule has yet to run, with the id of its firing or event. */
+export interface AwaitedInterval extends Interval {
+  readonly id: string
+}
+
 export interface FireRequest {
   /** As the caller read it: nothing is fired when it was edited or fired by somebody else in the meantime. */
   readonly schedule: ScheduleRecord
@@ -90,6 +95,8 @@ export interface FireRequest {
     readonly read: readonly Pick<PendingEvent, 'id' | 'isSeen'>[]
     readonly kept: readonly Pick<ScheduleEvent, 'id'>[]
   }
+  /** Firings, and events that wait for other sources, whose deadline counts from the end of this interval. */
+  readonly deadlines?: readonly AwaitedInterval[]
   /** The latest of the due times that passed without a firing. It is recorded as skipped, for all of them. */
   readonly missed:
     | (Pick<FiringRecord, 'id' | 'dueAt' | 'intervalStart'> & {
@@ -195,7 +202,7 @@ export interface ScheduleStore {
    * asked for throws LIMIT_OPEN_RUNS.
    */
   fireSchedule(request: FireRequest): Promise<FireOutcome>
-  /** Lists the oldest waiting firing of each enabled entry that has no blocker. */
+  /** Lists the oldest waiting firing of each enabled entry that has no blocker. Held firings do not count. */
   listWaitingFirings(query: { readonly limit: number }): Promise<readonly WaitingFiring[]>
   /** Starts a firing that waits, unless something of its entry is active or too many runs are open. */
   startWaitingFiring(request: {
@@ -203,6 +210,18 @@ export interface ScheduleStore {
     readonly scheduleId: string
     readonly start: FiringStart
   }): Promise<FireOutcome>
+  /** The firings that wait for their sources to cover them, oldest first. With a range, only those that overlap it. */
+  listHeldFirings(query: {
+    readonly scheduleId: string
+    readonly range?: Interval | undefined
+    readonly limit?: number
+  }): Promise<readonly AwaitedInterval[]>
+  /** Hands held firings over to `overlap`, and deletes the events. Writes nothing and returns false if the entry was edited. */
+  releaseFirings(request: {
+    readonly schedule: ScheduleRecord
+    readonly firingIds: readonly string[]
+    readonly eventIds: readonly string[]
+  }): Promise<boolean>
   /** Firings of an entry, the latest due time first. */
   listFirings(query: {
     readonly scheduleId: string
@@ -227,7 +246,7 @@ export interface ScheduleStore {
   releaseSchedule(blocker: { readonly scheduleId: string; readonly dueAt: Instant }): Promise<boolean>
   /** Deletes seen events of DAG sources that are older, and the events of entries that no longer listen. Returns how many. */
   deleteOldEvents(batch: { readonly olderThanMs: number; readonly limit: number }): Promise<number>
-  /** All entries that follow events, enabled or not. */
+  /** All entries that have sources, enabled or not. */
   listEventSchedules(): Promise<readonly ScheduleRecord[]>
   /** Whether the newest version of any DAG writes the data set. Reads every such plan. */
   isDatasetWritten(datasetId: number): Promise<boolean>

@@ -39,7 +39,7 @@ export interface NotifiedRun {
   readonly isPartial: boolean
   /** Present for a run of a backfill. Only the first failure of a backfill is notified. */
   readonly isBackfill?: true
-  /** Present when a schedule could not start the run. The id is then that of the firing, and no run exists. */
+  /** Present when a schedule could not start the run, or not by its deadline. The id is then that of the firing or event, and no run exists. */
   readonly firing?: { readonly schedule: string; readonly code: string; readonly message: string }
   /** Present when the run had exceeded its timeout. */
   readonly isTimedOut?: true

@@ -28,6 +28,20 @@ export function subtractIntervals(whole: Interval, covers: readonly Interval[]):
   return startAt < whole.endAt ? [...rest, { startAt, endAt: whole.endAt }] : rest
 }
 
+/** Joins the intervals that touch or overlap. The result is in ascending order. */
+export function mergeIntervals(intervals: readonly Interval[]): Interval[] {
+  const always = { startAt: -Infinity, endAt: Infinity }
+  return subtractIntervals(always, subtractIntervals(always, intervals))
+}
+
+export const intervalOfTimes = (times: {
+  readonly interval_start: string
+  readonly interval_end: string
+}): Interval => ({
+  startAt: Date.parse(times.interval_start),
+  endAt: Date.parse(times.interval_end),
+})
+
 const dayMs = 86_400_000
 
 /**

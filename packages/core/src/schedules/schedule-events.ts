@@ -34,6 +34,10 @@ export interface ScheduleEvent {
   readonly datasets?: readonly DatasetSnapshot[]
   /** The run belongs to a backfill, or follows one. */
   readonly isBackfill?: true
+  /** The run was due between two due times of its schedule. See `extraRunMark`. */
+  readonly isExtra?: true
+  /** Set on the cause of a firing that was paired by date with a run for another interval. */
+  readonly isOutOfStep?: true
   /** How many runs that events started lead up to this event. */
   readonly depth?: number
   /** Present for a drift source. */
@@ -63,9 +67,30 @@ export function parseSourceKey(key: string): EventSource {
   return key.startsWith('dataset:') ? { dataset: Number(name) } : { drift: name }
 }
 
-/** Empty for a schedule that has due times. */
 export const sourcesOf = ({ spec: { after } }: { readonly spec: JsonObject }): readonly EventSource[] =>
   Array.isArray(after) ? (after as readonly EventSource[]) : []
+
+/** A schedule with both due times and sources holds each due time until its sources have covered that interval. */
+export const waitsForCoverage = ({ spec }: { readonly spec: JsonObject }): boolean =>
+  Array.isArray(spec['after']) && ['cron', 'every', 'solar'].some((key) => key in spec)
+
+export const startsOnEvents = (schedule: { readonly spec: JsonObject }): boolean =>
+  sourcesOf(schedule).length > 0 && !waitsForCoverage(schedule)
+
+/** The times of the event's run, unless that was started by hand or triggered, and so covers no interval of its schedule. */
+export const scheduledTimesOf = ({ times, isExtra }: ScheduleEvent): RunTimes | undefined =>
+  isExtra === true || times?.interval_start === times?.interval_end ? undefined : times
+
+/** How the runs of several DAG sources are matched. */
+export interface PairingRules {
+  /** Scheduled runs pair by due time instead of by date. Other runs then pair only with each other. */
+  readonly byDueTime?: boolean
+  /** The store reports a backfill of a due time that the schedule still owes, even without `backfills: true`. It counts only with this. */
+  readonly followsIntervals?: boolean
+}
+
+/** More than a year of hourly runs. Each new event reads all that wait, so the oldest beyond this are dropped. */
+const maxWaitingSlots = 10_000
 
 export interface EventFiring {
   /** When the last source had news. Each firing of a schedule has a later one, which keeps waiting firings in order. */
@@ -91,9 +116,9 @@ export function planEventFirings(
   sources: readonly EventSource[],
   events: readonly ScheduleEvent[],
   lastDueAt: Instant | null,
-  { firesEachDate = false } = {},
+  { firesEachDate = false, ...rules }: PairingRules & { readonly firesEachDate?: boolean } = {},
 ): EventPlan {
-  const news = new News(sources)
+  const news = new News(sources, rules)
   const firings: EventFiring[] = []
   for (const event of events) {
     news.add(event)
@@ -106,16 +131,18 @@ export function planEventFirings(
   return { firings, kept: news.all() }
 }
 
-/** What each source has to offer, for one due date: the latest of those with the most news. */
+/** What each source has to offer, for one due date or due time: the latest of those with the most news. */
 export function describeNews(
   sources: readonly EventSource[],
   events: readonly ScheduleEvent[],
+  rules: PairingRules = {},
 ): { readonly dueDate: string | null; readonly events: readonly (ScheduleEvent | null)[] } {
-  const news = new News(sources)
+  const news = new News(sources, rules)
   for (const event of events) news.add(event)
-  const countMissing = (date: string): number => news.forDate(date).filter((event) => event === null).length
-  const [dueDate = null] = news.listDates().toSorted((a, b) => countMissing(a) - countMissing(b))
-  return { dueDate, events: news.forDate(dueDate) }
+  const countMissing = (each: string): number => news.forSlot(each).filter((event) => event === null).length
+  const [slot = null] = news.listSlots().toSorted((a, b) => countMissing(a) - countMissing(b))
+  const shown = news.forSlot(slot)
+  return { dueDate: shown.find((event) => event?.times)?.times?.due_date ?? null, events: shown }
 }
 
 /**
@@ -130,48 +157,53 @@ function findWrite(source: EventSource, success: ScheduleEvent): ScheduleEvent |
   return { ...facts, id: `${success.id}/${written.id}`, source: sourceKey(source), datasets: [written] }
 }
 
-/** The latest event of each source. DAG sources have one for each due date. */
+/** The latest event of each source. DAG sources have one for each slot, which is a due date or a due time. */
 class News {
   readonly #sources: readonly EventSource[]
+  readonly #rules: PairingRules
   readonly #undated = new Map<string, ScheduleEvent>()
-  readonly #byDate = new Map<string, Map<string, ScheduleEvent>>()
+  readonly #bySlot = new Map<string, Map<string, ScheduleEvent>>()
 
-  constructor(sources: readonly EventSource[]) {
+  constructor(sources: readonly EventSource[], rules: PairingRules) {
+    this.#rules = rules
     this.#sources = sources
   }
 
   add(event: ScheduleEvent): void {
-    if (!this.#sources.some((source) => sourceKey(source) === event.source)) return
+    const source = this.#sources.find((each) => sourceKey(each) === event.source)
+    if (source === undefined) return
+    if ('dag' in source && event.isBackfill && !source.backfills && !this.#rules.followsIntervals) return
     if (event.times === undefined) this.#undated.set(event.source, event)
     else this.#addDated(event, event.times)
   }
 
-  /** The causes of each date for which this event, just added, completes the news of every source, oldest first. Forgets them. */
-  takeCauses({ times }: ScheduleEvent): readonly (readonly ScheduleEvent[])[] {
-    const candidates = times === undefined ? [...this.listDates(), null] : [times.due_date]
-    const date = candidates.find((each) => !this.forDate(each).includes(null))
-    if (date === undefined) return []
-    const earlier = this.listDates().filter((each) => date !== null && each < date)
-    const causes = [...earlier.toReversed(), date]
-      .map((each) => this.forDate(each))
+  /** The causes of each slot for which this event, just added, completes the news of every source, oldest first. Forgets them. */
+  takeCauses(event: ScheduleEvent): readonly (readonly ScheduleEvent[])[] {
+    const { times } = event
+    const candidates = times === undefined ? [...this.listSlots(), null] : [this.#slotOf(event, times)]
+    const slot = candidates.find((each) => !this.forSlot(each).includes(null))
+    if (slot === undefined) return []
+    const earlier = this.listSlots().filter((each) => slot !== null && each < slot)
+    const causes = [...earlier.toReversed(), slot]
+      .map((each) => this.forSlot(each))
       .filter((events): events is readonly ScheduleEvent[] => !events.includes(null))
     const dagCount = this.#sources.filter((source) => 'dag' in source).length
-    // Later dates go on waiting, or a backfill would discard the news of today.
-    for (const [each, events] of this.#byDate)
-      if (date !== null && each <= date && events.size === dagCount) this.#byDate.delete(each)
+    // Later slots go on waiting, or a backfill would discard the news of today.
+    for (const [each, events] of this.#bySlot)
+      if (slot !== null && each <= slot && events.size === dagCount) this.#bySlot.delete(each)
     // mutation point: news-used-twice
     this.#undated.clear()
     return causes
   }
 
   /** Latest first. */
-  listDates(): readonly string[] {
-    return [...this.#byDate.keys()].toSorted().toReversed()
+  listSlots(): readonly string[] {
+    return [...this.#bySlot.keys()].toSorted().toReversed()
   }
 
-  /** The news of each source. A write by a run of this date takes precedence over one by somebody else. */
-  forDate(date: string | null): readonly (ScheduleEvent | null)[] {
-    const dated = date === null ? undefined : this.#byDate.get(date)
+  /** The news of each source. A write by a run of this slot takes precedence over one by somebody else. */
+  forSlot(slot: string | null): readonly (ScheduleEvent | null)[] {
+    const dated = slot === null ? undefined : this.#bySlot.get(slot)
     // The order of the sources breaks ties, since it is the same at every look.
     const successes = this.#sources
       .flatMap((source) => dated?.get(sourceKey(source)) ?? [])
@@ -186,16 +218,23 @@ class News {
   }
 
   all(): readonly ScheduleEvent[] {
-    return [this.#undated, ...this.#byDate.values()].flatMap((events) => [...events.values()])
+    for (const slot of this.listSlots().slice(maxWaitingSlots)) this.#bySlot.delete(slot)
+    return [this.#undated, ...this.#bySlot.values()].flatMap((events) => [...events.values()])
   }
 
-  #addDated(event: ScheduleEvent, { due_date: date, due_at: dueAt }: RunTimes): void {
-    const ofDate = this.#byDate.get(date) ?? new Map<string, ScheduleEvent>()
-    this.#byDate.set(date, ofDate)
-    const known = ofDate.get(event.source)
+  #slotOf(event: ScheduleEvent, times: RunTimes): string {
+    return this.#rules.byDueTime && scheduledTimesOf(event) ? times.due_at : times.due_date
+  }
+
+  #addDated(event: ScheduleEvent, times: RunTimes): void {
+    const slot = this.#slotOf(event, times)
+    const ofSlot = this.#bySlot.get(slot) ?? new Map<string, ScheduleEvent>()
+    this.#bySlot.set(slot, ofSlot)
+    const known = ofSlot.get(event.source)
     // A run that wrote nothing must not displace the write of an earlier run.
     const gain = known === undefined ? 1 : this.#countWrites(event) - this.#countWrites(known)
-    if (gain > 0 || (gain === 0 && dueAt >= (known?.times?.due_at ?? ''))) ofDate.set(event.source, event)
+    if (gain > 0 || (gain === 0 && times.due_at >= (known?.times?.due_at ?? '')))
+      ofSlot.set(event.source, event)
   }
 
   #countWrites(success: ScheduleEvent): number {

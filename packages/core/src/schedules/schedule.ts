@@ -79,7 +79,7 @@ export interface ScheduleRecord extends ScheduleSettings {
 }
 
 /**
- * - `waiting`: earlier firings of the entry have not ended or, with `after: previous`, not succeeded;
+ * - `waiting`: earlier firings of the entry have not ended or, with `after: previous`, not succeeded; or its sources have not covered it;
  * - `started`: the run exists, or the task's message is on its way;
  * - `skipped`: not started, by a policy of the entry;
  * - `failed`: could not be started.

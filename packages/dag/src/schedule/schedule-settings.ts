@@ -1,4 +1,4 @@
-import { overlapPolicies } from '@celeriac/core'
+import { overlapPolicies, startsOnEvents, waitsForCoverage, type JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 
 export const catchUpKinds = ['none', 'last', 'all', 'since_success'] as const
@@ -69,15 +69,21 @@ export const scheduleSettingsWithDefaults = {
 
 /** A setting that contradicts `after`, as its name and a message. Null if there is none. */
 export function findAfterConflict(
-  { after }: { readonly after?: unknown },
+  when: object,
   settings: { readonly overlap: string; readonly catch_up: string },
 ): readonly [setting: string, message: string] | null {
-  if (after === 'previous' && settings.overlap === 'cancel_previous')
+  const spec = when as JsonObject
+  if (spec['after'] === 'previous' && settings.overlap === 'cancel_previous')
     return [
       'overlap',
       'cancel_previous would cancel the run that `after: previous` waits for; use queue or skip',
     ]
-  if (Array.isArray(after) && settings.catch_up !== scheduleDefaults.catch_up)
+  if (waitsForCoverage({ spec }) && settings.catch_up === 'since_success')
+    return [
+      'catch_up',
+      'since_success would stretch an interval over time that the sources may not have covered; use all',
+    ]
+  if (startsOnEvents({ spec }) && settings.catch_up !== scheduleDefaults.catch_up)
     return ['catch_up', 'catch_up is for due times, and events are never missed; remove it']
   return null
 }

@@ -57,16 +57,7 @@ export const scheduleSpecSchema = z.union([cronSpec, intervalSpec, solarSpec], {
 })
 export type ScheduleSpec = z.output<typeof scheduleSpecSchema>
 
-const notBoth =
-  "beside cron, every or solar it can only be `previous`; a list of sources stands in place of them. To start no earlier than a time, begin the DAG with wait: { until: '${{ run.due_date }} 06:00' }"
-const previous = z
-  .literal('previous', { error: notBoth })
-  .optional()
-  .describe('Holds each run until the run of the due time before it has succeeded.')
-const cronWhen = cronSpec.extend({ after: previous })
-const intervalWhen = intervalSpec.extend({ after: previous })
-const solarWhen = solarSpec.extend({ after: previous })
-
+const timeKeys = ['cron', 'every', 'solar']
 const maxSources = 20
 const sourceName = (maxLength: number) =>
   z
@@ -93,34 +84,54 @@ const sourceSchema = z.union([sourceSchemas.dag, sourceSchemas.dataset, sourceSc
     meantProblem(sourceSchemas, input) ?? 'expected { dag: NAME }, { dataset: NAME } or { drift: MODEL }',
 })
 
+const limitSources = <Source extends z.ZodType<Parameters<typeof sourceKey>[0]>>(list: z.ZodArray<Source>) =>
+  list
+    .min(1, 'list at least one source')
+    .max(maxSources, `a schedule can have at most ${maxSources} sources`)
+    .superRefine((sources, context) => {
+      const keys = sources.map(sourceKey)
+      const index = keys.findIndex((key, at) => keys.indexOf(key) < at)
+      if (index >= 0)
+        context.addIssue({ code: 'custom', message: 'this source is listed twice', path: [index] })
+    })
+
+const onlyDags =
+  'beside cron, every or solar it can be `previous` or a list of DAGs, such as [{ dag: orders }]; to follow a data set or a model, remove the times'
+const after = z
+  .union([z.literal('previous'), limitSources(z.array(sourceSchemas.dag))], { error: onlyDags })
+  .refine(
+    (given) => given === 'previous' || given.every((source) => source.backfills !== false),
+    'a backfill always covers its interval; remove backfills: false',
+  )
+  .optional()
+  .describe(
+    '`previous` holds each run until the run of the due time before it has succeeded. A list of DAGs holds it until their successful runs have covered its interval.',
+  )
+const cronWhen = cronSpec.extend({ after })
+const intervalWhen = intervalSpec.extend({ after })
+const solarWhen = solarSpec.extend({ after })
+
 export const eventWhenSchema = z.strictObject(
   {
-    after: z
-      .array(sourceSchema, {
+    after: limitSources(
+      z.array(sourceSchema, {
         error: ({ input }) =>
           input === 'previous'
             ? '`previous` needs due times; add cron, every or solar'
             : 'expected a list of sources, such as [{ dag: ingest }]',
-      })
-      .min(1, 'list at least one source')
-      .max(maxSources, `a schedule can have at most ${maxSources} sources`)
-      .superRefine((sources, context) => {
-        const keys = sources.map(sourceKey)
-        const index = keys.findIndex((key, at) => keys.indexOf(key) < at)
-        if (index >= 0)
-          context.addIssue({ code: 'custom', message: 'this source is listed twice', path: [index] })
-      })
-      .describe('The schedule fires when each of these has news.'),
+      }),
+    ).describe('The schedule fires when each of these has news.'),
   },
   {
     error: (issue) =>
-      issue.code === 'unrecognized_keys' && issue.keys.some((key) => ['cron', 'every', 'solar'].includes(key))
-        ? `after: ${notBoth}`
+      issue.code === 'unrecognized_keys' && issue.keys.some((key) => timeKeys.includes(key))
+        ? (meantProblem({ cron: cronWhen, every: intervalWhen, solar: solarWhen }, issue.input) ??
+          `after: ${onlyDags}`)
         : undefined,
   },
 )
 
-/** When a schedule fires: at due times, perhaps only after the one before has succeeded, or on events. */
+/** When a schedule fires: at due times, perhaps only after the one before or other DAGs have succeeded, or on events. */
 export const scheduleWhenSchema = z.union([cronWhen, intervalWhen, solarWhen, eventWhenSchema], {
   error: ({ input }) =>
     meantProblem({ cron: cronWhen, every: intervalWhen, solar: solarWhen, after: eventWhenSchema }, input) ??
@@ -129,7 +140,7 @@ export const scheduleWhenSchema = z.union([cronWhen, intervalWhen, solarWhen, ev
 export type ScheduleWhen = z.output<typeof scheduleWhenSchema>
 export type EventWhen = z.output<typeof eventWhenSchema>
 
-export const isEventWhen = (when: ScheduleWhen): when is EventWhen => Array.isArray(when.after)
+export const isEventWhen = (when: ScheduleWhen): when is EventWhen => !timeKeys.some((key) => key in when)
 
 /**
  * Due times as they were kept: a schedule that was made while abbreviations of time zones were accepted goes on in the zone in

@@ -75,6 +75,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   // See apps/scheduler/test/schedules/due-times.itest.ts.
   'dropped_intervals',
   'uneven_interval',
+  'sources_out_of_step',
   'sources_never_agree',
   'empty_interval',
   'repeated_interval',

@@ -127,6 +127,7 @@ export {
   readClock,
 } from './schedules/find-schedules.ts'
 export { fireSchedule } from './schedules/fire-schedule.ts'
+export { listHeldFirings, releaseFirings } from './schedules/held-firings.ts'
 export {
   dismissMissingIntervals,
   listCoveredIntervals,

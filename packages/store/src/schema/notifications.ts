@@ -30,7 +30,7 @@ export const notificationDefaults = pgTable(
   (table) => [check('notification_defaults_id', sql`${table.id} = 1`)],
 )
 
-/** A row goes when its time has come or its run has ended. */
+/** A row goes when its time has come or its run has ended. Before there is a run, it has the id of a firing or an event. */
 export const runDeadlines = pgTable(
   'run_deadlines',
   { runId: uuid('run_id').primaryKey(), dueAt: instant('due_at').notNull() },

@@ -110,6 +110,8 @@ export const scheduleFirings = pgTable(
     startedAt: instant('started_at'),
     /** May still run. Only of entries that look at it, and set back when somebody looks. */
     isOpen: boolean('is_open').notNull(),
+    /** It waits for its sources to cover its interval. The beat looks at it only when an event wakes its entry. */
+    isHeld: boolean('is_held').notNull().default(false),
   },
   (table) => [
     // One firing per due time, whatever goes wrong above.
@@ -120,6 +122,9 @@ export const scheduleFirings = pgTable(
     index('schedule_firings_waiting')
       .on(table.scheduleId, table.dueAt, table.id)
       .where(sql`${table.state} = 'waiting'`),
+    index('schedule_firings_ready')
+      .on(table.scheduleId, table.dueAt, table.id)
+      .where(sql`${table.state} = 'waiting' and not ${table.isHeld}`),
     index('schedule_firings_open')
       .on(table.scheduleId)
       .where(sql`${table.isOpen}`),
@@ -138,6 +143,8 @@ export const scheduleFirings = pgTable(
       'schedule_firings_started_at',
       sql`(${table.startedAt} is not null) = (${table.state} = 'started')`,
     ),
+    // An older scheduler would take a held firing for one that only waits its turn.
+    check('schedule_firings_held', sql`not ${table.isHeld} or ${table.state} <> 'started'`),
     check('schedule_firings_open', sql`not ${table.isOpen} or ${table.state} = 'started'`),
   ],
 )

@@ -156,10 +156,29 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
     {
       what: 'of fifty entries',
       run: (store) => store.listWaitingFirings({ limit }),
-      index: 'schedule_firings_waiting',
+      index: 'schedule_firings_ready',
       sorts: 'what waits: 100 of an entry at most',
       // Four look-ups by key for each entry.
       pages: 600,
+    },
+  ],
+  listHeldFirings: [
+    {
+      what: 'of an entry with a long history',
+      run: (store) => store.listHeldFirings({ scheduleId: md5Uuid('schedule1') }),
+      index: 'schedule_firings_waiting',
+      sorts: 'the held firings of one entry',
+    },
+  ],
+  releaseFirings: [
+    {
+      what: 'one',
+      run: async (store) =>
+        store.releaseFirings({
+          schedule: await scheduleOf(store, 'schedule-1'),
+          firingIds: [md5Uuid('waiting1/1')],
+          eventIds: [md5Uuid('event')],
+        }),
     },
   ],
   startWaitingFiring: [

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import type { FiringStart, OverlapPolicy } from '@celeriac/core'
-import { aSchedule, endRun, fire, firingsOf, hourMs, succeedRun } from './schedule-fixture.ts'
+import { aFireRequest, aSchedule, endRun, fire, firingsOf, hourMs, succeedRun } from './schedule-fixture.ts'
 import { aDag, type StoreUnderTest } from './store-fixture.ts'
 
 export function exercisePrevious(use: () => StoreUnderTest): void {
@@ -26,6 +26,50 @@ export function exercisePrevious(use: () => StoreUnderTest): void {
         (await firingsOf(store, made)).map(({ state, reason }) => reason ?? state).toReversed(),
     }
   }
+
+  test.each([
+    ['queue', ['waiting', 'waiting']],
+    ['skip', ['waiting', 'overlap']],
+    ['cancel_previous', ['superseded', 'waiting']],
+  ] as const)('firings are held for their sources, and then obey overlap: %s', async (overlap, expected) => {
+    const { store } = use()
+    const schedule = await store.createSchedule(
+      aSchedule({ spec: { every: '1h', after: [{ dag: 'source' }] }, overlap }),
+    )
+    const due = [1, 2, 3].map((hour) => ({
+      id: randomUUID(),
+      dueAt: hour * hourMs,
+      intervalStart: (hour - 1) * hourMs,
+    }))
+    await store.fireSchedule(aFireRequest(schedule, { due }))
+    const isListed = async () =>
+      (await store.listWaitingFirings({ limit: 1_000 })).some((each) => each.schedule.id === schedule.id)
+    const later = await store.listHeldFirings({
+      scheduleId: schedule.id,
+      range: { startAt: hourMs, endAt: 9 * hourMs },
+    })
+    const request = { schedule, firingIds: later.map(({ id }) => id), eventIds: [] }
+    expect(await store.releaseFirings({ ...request, schedule: { ...schedule, version: 9 } })).toBe(false)
+    expect([await isListed(), await store.releaseFirings(request), await isListed()]).toEqual([
+      false,
+      true,
+      true,
+    ])
+    expect(
+      (await firingsOf(store, schedule)).map(({ state, reason }) => reason ?? state).toReversed(),
+    ).toEqual(['waiting', ...expected])
+    expect(await store.listHeldFirings({ scheduleId: schedule.id })).toEqual([
+      { id: due[0]?.id, startAt: 0, endAt: hourMs },
+    ])
+    await store.updateSchedule({
+      id: schedule.id,
+      fromVersion: 1,
+      target: schedule.target,
+      settings: aSchedule(),
+    })
+    expect(await store.listHeldFirings({ scheduleId: schedule.id })).toEqual([])
+    await store.deleteSchedule(schedule.name)
+  })
 
   describe('after: previous', () => {
     test('a due time waits until the one before has succeeded, and then holds the next', async () => {

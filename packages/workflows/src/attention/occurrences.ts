@@ -27,6 +27,7 @@ export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
   skipped_events: 'schedule',
   no_fitting_worker: 'dag',
   held_schedule: 'schedule',
+  missing_sources: 'schedule',
   missing_intervals: 'schedule',
   paused_pool: 'pool',
   worse_model: 'model',

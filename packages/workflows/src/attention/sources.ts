@@ -18,7 +18,8 @@ import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { type Fleet, listQueues, listWorkers } from '@celeriac/fleet'
 import type { Recorder } from '@celeriac/task-history'
 import { inParallel } from '../schedules/in-parallel.ts'
-import { findMissingIntervals, maxCountedDueTimes } from '../schedules/missing-intervals.ts'
+import { findMissingIntervals, intervalViews, maxCountedDueTimes } from '../schedules/missing-intervals.ts'
+import { findHolds, overlapsAny } from '../schedules/source-coverage.ts'
 
 export interface SourceDeps {
   readonly store: Store
@@ -195,11 +196,42 @@ async function listMissingIntervals(deps: SourceDeps, { since }: FailureWindow):
   return items.toSorted((a, b) => String(a.subject).localeCompare(String(b.subject)))
 }
 
+/** A follower that only waits for runs which are under way needs nobody. */
+async function listMissingSources({ store }: SourceDeps): Promise<FoundItem[]> {
+  const items: FoundItem[] = []
+  await inParallel(await store.listEventSchedules(), schedulesAtOnce, async (follower) => {
+    if (!follower.isEnabled || items.length > maxItemsPerSource) return
+    for (const { source, schedule, held, missing } of (await findHolds(follower, store)).shortfalls) {
+      const stuck = held.filter((each) => overlapsAny(each, missing))
+      if (stuck[0] === undefined) continue
+      // The key changes with each further due time that is held, which ends an acknowledgement.
+      const key = JSON.stringify([
+        'missing_sources',
+        follower.name,
+        source.name,
+        schedule?.name,
+        stuck.at(-1)?.endAt,
+      ])
+      items.push({
+        kind: 'missing_sources',
+        subject: follower.name,
+        source: source.name,
+        count: stuck.length,
+        since: isoOf(stuck[0].endAt),
+        intervals: intervalViews(missing),
+        occurrences: [{ key, at: null }],
+      })
+    }
+  })
+  return items.toSorted((a, b) => String(a.subject).localeCompare(String(b.subject)))
+}
+
 const schedules: Source = async (deps, window) => {
   const store = requireStore(deps)
-  const [failing, held, missing, skipped] = await Promise.all([
+  const [failing, held, followers, missing, skipped] = await Promise.all([
     store.listFailingSchedules(maxStreak),
     store.listHeldSchedules(),
+    listMissingSources(deps),
     listMissingIntervals(deps, window),
     store.groupSkippedEvents(window),
   ])
@@ -212,6 +244,7 @@ const schedules: Source = async (deps, window) => {
       since: isoOf(dueAt),
       ...(runId !== null && { run_id: runId }),
     })),
+    ...followers,
     ...missing,
     ...skipped.groups.map((group) => toItem('skipped_events', group)),
   ]

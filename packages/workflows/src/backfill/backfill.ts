@@ -7,21 +7,30 @@ import {
   backfillPoolChoice,
   followsPrevious,
   inheritOrigin,
+  intervalOfTimes,
   isAppError,
   spellParameters,
+  waitsForCoverage,
   type SubmissionGate,
 } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 import { refuseArchivedDag } from '../dags/archive-dag.ts'
 import { findDag } from '../dags/register-document.ts'
 import type { ChangeRunDeps } from '../runs/change-run.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { planImpact } from '../runs/impact/plan-impact.ts'
+import { planPartImpact } from '../runs/partial/part-impact.ts'
+import type { PlanDeps } from '../runs/partial/plan-run.ts'
+import { planSelection, submitSelection } from '../runs/partial/submit-selection.ts'
 import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
+import { findShortfalls } from '../schedules/source-coverage.ts'
+import type { MaterializeDeps } from '../tables/materialize-view.ts'
 import { cancelBackfill } from './cancel-backfill.ts'
 import { chooseSteps, type BackfillPlan } from './choose-steps.ts'
+import { backfillRefused } from './due-range.ts'
 import { nextRunId, type BackfillStep } from './plan-backfill.ts'
 
-export type BackfillDeps = SubmissionDeps & ChangeRunDeps
+export type BackfillDeps = SubmissionDeps & ChangeRunDeps & PlanDeps & MaterializeDeps
 
 export interface BackfillRequest extends BackfillBody {
   readonly idOrName: string
@@ -89,14 +98,42 @@ async function plan(
   if (first === undefined) return planned
   const id = nextRunId(dag.dagId, first)
   const inputs = await inputsOfPlan(dag, deps)(id, given, first.context)
+  await refuseUncovered(planned, deps)
+  // Missing outputs refuse the request before it has made any run.
+  for (const step of steps)
+    if (step.action === 'run' && step.part)
+      await planSelection(step.part.runId, { dag, ...describeRun(step) }, step.part.selection, deps)
   if (!request.dry_run) return planned
   const origin = {
     ...(await repeatWork(first, deps)),
     trigger: 'backfill' as const,
     movesAliases: request.move_aliases === true,
   }
+  if (first.part)
+    return {
+      ...planned,
+      impact: await planPartImpact(id, { dag, origin, ...describeRun(first) }, first.part.selection, deps),
+    }
   const head = { ...origin, ...inputs, id, dagId: dag.dagId }
   return { ...planned, impact: await planImpact({ plan: dag.plan, head }, deps) }
+}
+
+const describeRun = ({ context, part }: BackfillStep) => ({
+  parameters: spellParameters(context.parameters, context.form),
+  times: context,
+  replaces: part?.replaces,
+})
+
+/** The runs of a backfill are not held, so the sources of its schedule must have covered them already. */
+async function refuseUncovered({ schedule, steps }: BackfillPlan, { store }: BackfillDeps): Promise<void> {
+  if (schedule === null || !waitsForCoverage(schedule)) return
+  const needed = steps.flatMap(({ action, context }) => (action === 'run' ? intervalOfTimes(context) : []))
+  const [first] = await findShortfalls(schedule, needed, store)
+  const gap = first?.uncovered[0]
+  if (first === undefined || gap === undefined) return
+  throw backfillRefused(
+    `the source ${first.source.name} has not covered ${isoOf(gap.startAt)} to ${isoOf(gap.endAt)}; backfill it first, or give the due times with --cron (over HTTP: when) to run without it`,
+  )
 }
 
 const usualMaxActive = 4
@@ -147,19 +184,17 @@ async function carryOut(
   // One look of the admission at the end serves all of them.
   const admission = { gate: () => halved(deps.admission.gate()), kick: () => undefined }
   const submit = async (step: BackfillStep): Promise<BackfillStep> => {
-    const { context } = step
     const previous = done.findLast(({ latest }) => latest !== undefined && latest.state !== 'succeeded')
-    const { head, isNew } = await submitRun(
-      {
-        ...(await repeatWork(step, deps)),
-        runId: nextRunId(dag.dagId, step),
-        parameters: spellParameters(context.parameters, context.form),
-        times: context,
-        previousRunId: isOrdered ? previous?.latest?.id : undefined,
-        ...shared,
-      },
-      { ...deps, admission },
-    )
+    const submission = {
+      ...(await repeatWork(step, deps)),
+      ...describeRun(step),
+      runId: nextRunId(dag.dagId, step),
+      previousRunId: isOrdered ? previous?.latest?.id : undefined,
+      ...shared,
+    }
+    const { head, isNew } = await (step.part
+      ? submitSelection(submission, step.part.selection, { ...deps, admission })
+      : submitRun(submission, { ...deps, admission }))
     return {
       ...step,
       action: isNew ? 'run' : 'keep',

@@ -10,6 +10,7 @@ import { isFirstDueTime } from '../schedules/schedule-times.ts'
 import { chooseTimes } from './choose-times.ts'
 import { backfillRefused, dueRange, maxDueTimes, readBounds } from './due-range.ts'
 import { planBackfill, type BackfillStep } from './plan-backfill.ts'
+import { planParts } from './plan-parts.ts'
 import { readHistory, type BackfillWork } from './read-history.ts'
 
 export type BackfillPlan = BackfillWork & { readonly steps: readonly BackfillStep[] }
@@ -31,6 +32,10 @@ export async function chooseSteps(
   const contextFor = ({ startAt, endAt }: Interval): RunContext =>
     contextOf(dag.plan, given, timetable.timesAt(endAt, startAt))
   if (request.reprocess === 'missing') {
+    if (request.operators !== undefined)
+      throw backfillRefused(
+        'a part of the DAG fills no missing interval; select no operators, or use --reprocess failed',
+      )
     const { wanted, runs } = await findMissing(work, timetable, request, store)
     const history = { due: [], runs, deleted: [], isUnknown: () => false }
     return { ...work, steps: planBackfill(wanted.map(contextFor), history, request, contextFor) }
@@ -41,7 +46,12 @@ export async function chooseSteps(
     latestDueTime(schedule, timetable, await store.readClock()),
   )
   const wanted = range.map((times) => contextOf(dag.plan, given, times))
-  return { ...work, steps: planBackfill(wanted, await readHistory(work, wanted, store), request, contextFor) }
+  const history = await readHistory(work, wanted, store)
+  const steps =
+    request.operators === undefined
+      ? planBackfill(wanted, history, request, contextFor)
+      : await planParts(dag, wanted, history.due, request, store)
+  return { ...work, steps }
 }
 
 /** The schedule's gaps that end in the range, cut at its due times, and the failed runs in them. */

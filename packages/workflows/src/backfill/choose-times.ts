@@ -1,5 +1,5 @@
 import type { BackfillBody } from '@celeriac/contracts'
-import { sourcesOf, type DagVersionRecord, type ScheduleRecord, type Store } from '@celeriac/core'
+import { startsOnEvents, type DagVersionRecord, type ScheduleRecord, type Store } from '@celeriac/core'
 import { timetableOf, type Timetable } from '@celeriac/dag'
 import { findSchedule } from '../schedules/dag-schedules.ts'
 import { timetableOfSchedule } from '../schedules/schedule-times.ts'
@@ -20,7 +20,7 @@ export async function chooseTimes(
   const schedule = name === undefined ? await scheduleOf(dag, store) : await findSchedule(name, store)
   if (!starts(schedule, dag))
     throw backfillRefused(`the schedule ${schedule.name} does not start ${dag.name}`)
-  if (sourcesOf(schedule).length > 0)
+  if (startsOnEvents(schedule))
     throw backfillRefused(
       `the schedule ${schedule.name} starts on events and has no due times; give them, for example with --cron '@daily' (over HTTP: when)`,
     )

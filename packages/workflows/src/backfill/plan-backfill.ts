@@ -1,5 +1,6 @@
 import type { BackfillBody, BackfillView } from '@celeriac/contracts'
 import {
+  intervalOfTimes,
   isFinalRunState,
   overlaps,
   subtractIntervals,
@@ -7,6 +8,7 @@ import {
   type Interval,
   type IntervalRun,
   type RunContext,
+  type RunSelection,
 } from '@celeriac/core'
 import { derivedId } from '@celeriac/runtime'
 import { isSameValues } from '../inputs/run-inputs.ts'
@@ -17,6 +19,8 @@ export interface BackfillStep {
   readonly action: BackfillView['items'][number]['action']
   /** The latest run of this interval with these values, or else one that covers it. */
   readonly latest: Pick<DueRun, 'id' | 'state' | 'isBackfill'> | undefined
+  /** Present if only some operators run. */
+  readonly part?: { readonly runId: string; readonly selection: RunSelection; readonly replaces?: string }
   /** It has no run, but retention may have deleted one. */
   readonly isUnknown?: true
   /** Runs with other intervals, or deleted runs, have covered it. */
@@ -37,11 +41,6 @@ export interface BackfillHistory {
   isUnknown(interval: Interval): boolean
 }
 
-export const intervalOf = (times: Pick<RunContext, 'interval_start' | 'interval_end'>): Interval => ({
-  startAt: Date.parse(times.interval_start),
-  endAt: Date.parse(times.interval_end),
-})
-
 const keyOf = ({ startAt, endAt }: Interval): string => `${startAt} ${endAt}`
 const maxNamedRuns = 10
 
@@ -58,14 +57,14 @@ export function planBackfill(
   const isDone = ({ state }: Pick<DueRun, 'state'>): boolean =>
     !isFinalRunState(state) || (reprocess !== 'all' && !(repeatsFailures && hasFailed({ state })))
   const fill = (context: RunContext): BackfillStep =>
-    history.isUnknown(intervalOf(context)) && (reprocess === 'none' || reprocess === 'failed')
+    history.isUnknown(intervalOfTimes(context)) && (reprocess === 'none' || reprocess === 'failed')
       ? { context, action: 'keep', latest: undefined, isUnknown: true }
       : { context, action: 'run', latest: undefined }
-  const runsOf = indexRuns(history.runs, wanted.map(intervalOf), history.deleted)
+  const runsOf = indexRuns(history.runs, wanted.map(intervalOfTimes), history.deleted)
   const repeated = new Set<string>()
 
   const steps = wanted.flatMap((context, index): BackfillStep[] => {
-    const interval = intervalOf(context)
+    const interval = intervalOfTimes(context)
     const runs = runsOf[index] ?? []
     const others = runs.filter((run) => keyOf(run) !== keyOf(interval))
     const latest = byDueTime
@@ -100,6 +99,11 @@ export function planBackfill(
       },
     ]
   })
+  return limitSteps(steps, limit)
+}
+
+/** Puts the steps in order, and leaves the runs beyond the limit to a later request. */
+export function limitSteps(steps: readonly BackfillStep[], limit: number): BackfillStep[] {
   let left = limit
   return steps
     .toSorted((a, b) => a.context.due_at.localeCompare(b.context.due_at))
@@ -145,7 +149,8 @@ function findFirstAfter(intervals: readonly Interval[], instant: number): number
 }
 
 /** Requests that see the same state give the next run the same id, so only one of them makes it. */
-export const nextRunId = (dagId: string, { context, latest }: BackfillStep): string =>
+export const nextRunId = (dagId: string, { context, latest, part }: BackfillStep): string =>
+  part?.runId ??
   derivedId(
     JSON.stringify([context.due_at, context.interval_start, context.parameters, latest?.id ?? null]),
     dagId,

@@ -1,4 +1,5 @@
 import {
+  intervalOfTimes,
   subtractIntervals,
   type DagVersionRecord,
   type Interval,
@@ -9,7 +10,7 @@ import {
 } from '@celeriac/core'
 import { hasValues } from '../schedules/coverage.ts'
 import { firingId } from '../schedules/schedule-times.ts'
-import { intervalOf, type BackfillHistory } from './plan-backfill.ts'
+import type { BackfillHistory } from './plan-backfill.ts'
 
 const maxCoveredIntervals = 20_000
 
@@ -29,7 +30,7 @@ export async function readHistory(
   store: Store,
 ): Promise<BackfillHistory> {
   const { dagId } = dag
-  const intervals = wanted.map(intervalOf)
+  const intervals = wanted.map(intervalOfTimes)
   const range = { startAt: intervals[0]?.startAt ?? 0, endAt: intervals.at(-1)?.endAt ?? 0 }
   const due = wanted.map(({ due_at: dueAt, interval_start: intervalStart }) => ({
     dueAt,

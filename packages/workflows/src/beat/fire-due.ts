@@ -76,6 +76,10 @@ async function requestOf(
     schedule,
     cause: 'due',
     due: firings,
+    deadlines:
+      schedule.spec['after'] === undefined
+        ? []
+        : due.map(({ id, dueAt, intervalStart }) => ({ id, startAt: intervalStart ?? dueAt, endAt: dueAt })),
     missed,
     nextDueAt: plan.nextDueAt,
     start: firings[0]?.start ?? (await startOf(at(now))),

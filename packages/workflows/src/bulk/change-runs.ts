@@ -1,13 +1,16 @@
 /** Reruns or cancels many runs. One that fails does not stop the others, and each gets its own outcome. */
 import type { ChangeRunsBody, ChangedRunsView, ChangedRunView } from '@celeriac/contracts'
 import {
+  AppError,
   inheritTimes,
   isAppError,
   spellParameters,
   type CodeRole,
+  type DagPlan,
   type Grant,
   type GridRun,
   type JsonObject,
+  type RunSelection,
 } from '@celeriac/core'
 import { derivedId, isoOf } from '@celeriac/runtime'
 import type { BackfillDeps } from '../backfill/backfill.ts'
@@ -16,6 +19,8 @@ import { keepPins } from '../inputs/kept-pins.ts'
 import { refuseImportRerun } from '../models/import-model.ts'
 import { requestCancel, requestRerun, runNotFound } from '../runs/change-run.ts'
 import { planImpact } from '../runs/impact/plan-impact.ts'
+import { planPartImpact } from '../runs/partial/part-impact.ts'
+import { submitSelection } from '../runs/partial/submit-selection.ts'
 import { planRerun } from '../runs/plan-rerun.ts'
 import { standInFor } from '../runs/replacement.ts'
 import { inputsOf, submitRun } from '../runs/submit-run.ts'
@@ -35,6 +40,13 @@ export interface ChangeRunsRequest extends ChangeRunsBody {
 const timeLimitMs = 25_000
 
 export async function changeRuns(request: ChangeRunsRequest, deps: ChangeRunsDeps): Promise<ChangedRunsView> {
+  if (request.only === true && (request.from ?? 'failed') === 'failed')
+    throw new AppError(
+      'VALIDATION_BODY_INVALID',
+      'only needs an operator; name it with --from-operator (over HTTP: from)',
+    )
+  if (request.action === 'cancel' && request.from !== undefined)
+    throw new AppError('VALIDATION_BODY_INVALID', 'a cancel stops whole runs; leave out from')
   const ids = [...new Set(request.runs.map((id) => id.toLowerCase()))]
   const runs = await deps.store.findGridRuns(ids)
   const dags = new Map<string, NewestVersions>()
@@ -87,9 +99,9 @@ async function apply(
   await requireRunOwner(run.id, deps, { runsAgain: outcome !== 'cancelled' && outcome !== 'replaced' })
   if (outcome !== 'cancelled') await refuseImportRerun(run.id, request.caller, deps)
   if (outcome === 'replaced') return replace(run, newest, request, deps)
-  const rerun = { runId: run.id, from: 'failed', only: false }
+  const rerun = { runId: run.id, from: request.from ?? 'failed', only: request.only ?? false }
   if (request.dry_run) {
-    if (outcome === 'cancelled' || request.details !== true) return {}
+    if (outcome === 'cancelled' || (request.details !== true && request.from === undefined)) return {}
     const { datasets, effects } = await planRerun(rerun, deps)
     return { datasets, effects }
   }
@@ -106,7 +118,8 @@ async function replace(
   deps: ChangeRunsDeps,
 ): Promise<Result> {
   // With a derived id, a repeated request finds the run that the first one made.
-  const runId = derivedId(`${run.id} ${key}`, dag.dagId)
+  const part = request.from === undefined ? '' : ` ${request.only ? 'only' : 'from'} ${request.from}`
+  const runId = derivedId(`${run.id} ${key}${part}`, dag.dagId)
   if ((await deps.store.findRunHead(runId)) !== null)
     return { outcome: 'skipped', reason: 'superseded', other_run_id: runId }
   const declared = new Set(dag.plan.parameters?.map(({ name }) => name))
@@ -119,6 +132,22 @@ async function replace(
   const parameters = Object.fromEntries(
     values.filter(([name, value]) => declared.has(name) && value !== null),
   )
+  const { submittedBy } = request
+  const selection = await selectOperators(run, dag.plan, request, deps)
+  if (selection !== null) {
+    const asked = {
+      runId,
+      dag,
+      parameters,
+      replaces: run.id,
+      submittedBy,
+      idempotencyKey: null,
+      isVersionExplicit: true,
+    }
+    if (request.dry_run) return planPartImpact(runId, asked, selection, deps)
+    await submitSelection(asked, selection, deps)
+    return { other_run_id: runId }
+  }
   const inputs = await inputsOf(
     runId,
     { dag, parameters, times: inheritTimes({ context: run.context ?? undefined }) },
@@ -133,12 +162,35 @@ async function replace(
     const head = { ...origin, ...inputs, datasets, id: runId, dagId: dag.dagId, originalId: run.originalId }
     return planImpact({ plan: dag.plan, head }, deps)
   }
-  const { submittedBy } = request
   await submitRun(
     { ...origin, runId, dag, inputs, submittedBy, idempotencyKey: null, isVersionExplicit: true },
     deps,
   )
   return { other_run_id: runId }
+}
+
+/** Null if the whole DAG runs. For `failed`, an operator that the newest version has added counts as not succeeded. */
+async function selectOperators(
+  { id: reuse }: GridRun,
+  plan: DagPlan,
+  { from, only }: SharedRequest,
+  { store }: ChangeRunsDeps,
+): Promise<RunSelection | null> {
+  if (from === undefined) return null
+  if (from !== 'failed') return only === true ? { only: [from], reuse } : { from: [from], reuse }
+  const run = await store.findRun(reuse)
+  if (run === null) throw runNotFound(reuse)
+  const done = new Set(
+    run.tasks
+      .filter(({ state }) => state === 'succeeded' || state === 'skipped')
+      .map(({ ordinal }) => run.plan.operators[ordinal]?.id),
+  )
+  const open = plan.operators.map(({ id }) => id).filter((id) => !done.has(id))
+  if (open.length > 0) return { from: open, reuse }
+  throw new AppError(
+    'CONFLICT_RUN_FINISHED',
+    'the newest version has none of the operators that failed; name an operator to rerun from',
+  )
 }
 
 function refusalOf(error: unknown): Pick<ChangedRunView, 'outcome' | 'error'> {

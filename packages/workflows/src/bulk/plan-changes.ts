@@ -13,7 +13,7 @@ const earliestFirst = (a: GridRun, b: GridRun): number =>
 
 export function planChanges(
   runs: readonly GridRun[],
-  request: Pick<ChangeRunsBody, 'action' | 'newest' | 'superseded'>,
+  request: Pick<ChangeRunsBody, 'action' | 'newest' | 'superseded' | 'from'>,
   isOutdated: (run: GridRun) => boolean,
 ): PlannedChange[] {
   const ordered = runs.toSorted(earliestFirst)
@@ -21,7 +21,8 @@ export function planChanges(
   if (request.action === 'cancel') return ordered.toReversed().map((run) => ({ run, ...decideCancel(run) }))
   return ordered.map((run, index) => {
     if (!isFinalRunState(run.state)) return { run, ...skip('open') }
-    if (run.state === 'succeeded') return { run, ...skip('succeeded') }
+    if (run.state === 'succeeded' && (request.from ?? 'failed') === 'failed')
+      return { run, ...skip('succeeded') }
     // The store ignores a later run that was cancelled, but this request may be about to rerun it.
     const later =
       run.supersededBy ??

@@ -27,7 +27,8 @@ interface Fault {
 
 type When = DocumentSchedule['spec']
 
-const listSources = (spec: When | undefined) => (Array.isArray(spec?.after) ? spec.after : [])
+const listSources = (spec: When | undefined): Extract<When, { after: unknown }>['after'] =>
+  Array.isArray(spec?.after) ? spec.after : []
 
 export const namesDataset = (spec: When | undefined): boolean =>
   listSources(spec).some((source) => 'dataset' in source && typeof source.dataset === 'string')

@@ -2,7 +2,7 @@
 import type { ProblemView } from '@celeriac/contracts'
 import {
   AppError,
-  sourcesOf,
+  startsOnEvents,
   type DagPlan,
   type JsonObject,
   type RunTimes,
@@ -43,7 +43,7 @@ export async function findMainSchedule(
   dag: { readonly dagId: string; readonly name: string },
   store: Store,
 ): Promise<ScheduleRecord | null> {
-  const timed = (await store.listDagSchedules(dag)).filter((schedule) => sourcesOf(schedule).length === 0)
+  const timed = (await store.listDagSchedules(dag)).filter((schedule) => !startsOnEvents(schedule))
   return timed.find(({ ownerDagId }) => ownerDagId !== null) ?? (timed.length === 1 ? timed[0] : null) ?? null
 }
 
@@ -55,7 +55,7 @@ export function hasValuesOf(schedule: ScheduleRecord, plan: DagPlan, given: Json
 }
 
 const willFire = (schedule: ScheduleRecord): boolean =>
-  schedule.isEnabled && (schedule.nextDueAt !== null || sourcesOf(schedule).length > 0)
+  schedule.isEnabled && (schedule.nextDueAt !== null || startsOnEvents(schedule))
 
 export const followsNewest = (schedule: ScheduleRecord): boolean =>
   willFire(schedule) && schedule.target.kind === 'dag' && schedule.target.version === null
@@ -71,7 +71,7 @@ export async function checkNextFirings(
   for (const schedule of schedules) {
     const start = await resolveStart(schedule, nextFiring(schedule), deps)
     if (start.kind !== 'refused') continue
-    const followsEvents = sourcesOf(schedule).length > 0
+    const followsEvents = startsOnEvents(schedule)
     // A source may be about to write the data set.
     if (followsEvents && start.code === 'VALIDATION_DATASET_MISSING') continue
     const message = `the schedule ${schedule.name} will fail at its next ${followsEvents ? 'event' : 'due time'}: ${start.message}`

@@ -4,7 +4,7 @@ import {
   dagArchived,
   followsPrevious,
   partOf,
-  sourcesOf,
+  startsOnEvents,
   spellParameters,
   type Instant,
   type NewSchedule,
@@ -176,7 +176,7 @@ async function refuseArchivedTarget(
 /** An entry that never fires is a mistake. Throws VALIDATION_SCHEDULE_INVALID. */
 function requireDue(settings: ScheduleSettings): ScheduleSettings {
   const { nextDueAt, endAt, anchorAt } = settings
-  const canFire = sourcesOf(settings).length > 0 ? endAt === null || endAt > anchorAt : nextDueAt !== null
+  const canFire = startsOnEvents(settings) ? endAt === null || endAt > anchorAt : nextDueAt !== null
   if (canFire) return settings
   throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the schedule never comes due; see `when` and `end_at`')
 }

@@ -41,7 +41,7 @@ export async function findMissingIntervals(
   const dueTimes = splitAtDueTimes(missing, timetable, maxCountedDueTimes)
   return {
     count: dueTimes.length,
-    intervals: missing.slice(0, maxListedIntervals).map(intervalView),
+    intervals: intervalViews(missing),
     backfill: {
       dag: dag.name,
       schedule: name,
@@ -52,7 +52,10 @@ export async function findMissingIntervals(
   }
 }
 
-const intervalView = ({ startAt, endAt }: Interval) => ({ start: isoOf(startAt), end: isoOf(endAt) })
+export const intervalViews = (intervals: readonly Interval[]): MissingIntervalsView['intervals'] =>
+  intervals
+    .slice(0, maxListedIntervals)
+    .map(({ startAt, endAt }) => ({ start: isoOf(startAt), end: isoOf(endAt) }))
 
 /** Gives up on the intervals that are missing now. Throws NOT_FOUND_SCHEDULE. */
 export async function dismissMissingIntervals(name: string, store: Store): Promise<ScheduleRecord> {

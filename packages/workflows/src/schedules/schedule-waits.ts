@@ -5,6 +5,7 @@ import {
   describeNews,
   isFinalRunState,
   sourcesOf,
+  waitsForCoverage,
   type ScheduleRecord,
   type ScheduleWait,
   type Store,
@@ -12,9 +13,12 @@ import {
 import { isoOf } from '@celeriac/runtime'
 import { findScheduledDag } from './coverage.ts'
 import { findSchedule } from './dag-schedules.ts'
-import { findMissingIntervals } from './missing-intervals.ts'
+import { findPairing, listSourceDags } from './dag-sources.ts'
+import { findMissingIntervals, intervalViews } from './missing-intervals.ts'
 import { valuesOf } from './resolve-start.ts'
+import { timetableOfSchedule } from './schedule-times.ts'
 import { checkChangedTimes, checkSchedule } from './schedule-warnings.ts'
+import { findHolds, findShortfalls, overlapsAny, subtractAll, type Shortfall } from './source-coverage.ts'
 import { findTimesRead } from './times-read.ts'
 import { eventView, scheduleView } from './views.ts'
 
@@ -30,13 +34,17 @@ export async function loadScheduleViews(
     store.findScheduleWaits(schedules.flatMap(({ id, spec }) => (spec['after'] === undefined ? [] : [id]))),
     store.findDagNames(schedules.map(dagOf)),
   ])
-  return (schedule) => {
+  const waitViews = new Map<string, Pick<ScheduleView, 'waits_for'>>()
+  for (const schedule of schedules) {
     const wait = waits.get(schedule.id)
+    if (wait !== undefined) waitViews.set(schedule.id, await loadWaitView(schedule, wait, store))
+  }
+  return (schedule) => {
     const dagName = dagNames.get(dagOf(schedule))
     return {
       ...scheduleView(schedule, failed.get(schedule.id)),
       ...(dagName !== undefined && { dag_name: dagName }),
-      ...(wait && waitView(schedule, wait)),
+      ...waitViews.get(schedule.id),
     }
   }
 }
@@ -53,20 +61,56 @@ export async function describeSchedule(schedule: ScheduleRecord, store: Store): 
     ...checkChangedTimes(schedule, timesRead),
   ]
   const warnings = [...(view.warnings ?? []), ...doubts.map(({ message }) => message)]
-  return { ...view, ...(missing !== null && { missing }), ...(warnings.length > 0 && { warnings }) }
+  const { shortfalls, takesBackfills } = await findHolds(schedule, store)
+  const coverage = shortfalls.map((each) => coverageView(each, takesBackfills))
+  return {
+    ...view,
+    ...(coverage.length > 0 && { waits_for: { ...view.waits_for, coverage } }),
+    ...(missing !== null && { missing }),
+    ...(warnings.length > 0 && { warnings }),
+  }
 }
 
-function waitView(
+type CoverageView = NonNullable<NonNullable<ScheduleView['waits_for']>['coverage']>[number]
+
+function coverageView(
+  { source, schedule, held, uncovered, missing, failed }: Shortfall,
+  takesBackfills: boolean,
+): CoverageView {
+  const dag = source.dag?.name ?? source.name
+  const view = {
+    dag,
+    held: held.length,
+    missing: intervalViews(missing),
+    expected: intervalViews(subtractAll(uncovered, missing)),
+    ...(failed && { run_id: failed.id }),
+  }
+  const [first, last] = [missing[0], missing.at(-1)]
+  const timetable = schedule && timetableOfSchedule(schedule)
+  if (!takesBackfills || !first || !last || !schedule || !timetable) return view
+  const dueAfter = (at: number): string => isoOf(timetable.next(at) ?? at)
+  const range = { from: dueAfter(first.startAt), to: dueAfter(last.endAt - 1) }
+  // Unlike `missing`, `failed` also runs the time before the source's first due time.
+  return { ...view, backfill: { dag, schedule: schedule.name, ...range, reprocess: 'failed' } }
+}
+
+async function loadWaitView(
   schedule: ScheduleRecord,
   { events, blocker }: ScheduleWait,
-): Pick<ScheduleView, 'waits_for'> {
+  store: Store,
+): Promise<Pick<ScheduleView, 'waits_for'>> {
+  if (waitsForCoverage(schedule)) {
+    const [oldest] = await store.listHeldFirings({ scheduleId: schedule.id, limit: 1 })
+    return oldest === undefined ? {} : { waits_for: { held_since: isoOf(oldest.endAt) } }
+  }
   if (blocker !== null) {
     const { dueAt, runId, state, held } = blocker
     return { waits_for: { previous: { due_at: isoOf(dueAt), run_id: runId, state, held } } }
   }
   const sources = sourcesOf(schedule)
   if (sources.length === 0) return {}
-  const news = describeNews(sources, events)
+  const mayPair = events.length > 0 && listSourceDags(schedule).length > 1
+  const news = describeNews(sources, events, mayPair ? await findPairing(schedule, store) : {})
   return {
     waits_for: {
       sources: sources.map((source, index) => {
@@ -79,7 +123,7 @@ function waitView(
 }
 
 /**
- * Lets a schedule with `after: previous` go on without the due time that it waits for. A run that is still open is not given
+ * Lets a schedule go on without the due time or the intervals that it waits for. A run that is still open is not given
  * up, or a request that is sent again would release the next due time too. Throws NOT_FOUND_SCHEDULE, CONFLICT_SCHEDULE_NOT_HELD.
  */
 export async function releaseSchedule(name: string, store: Store): Promise<ScheduleRecord> {
@@ -87,10 +131,28 @@ export async function releaseSchedule(name: string, store: Store): Promise<Sched
   const blocker = (await store.findScheduleWaits([schedule.id])).get(schedule.id)?.blocker ?? null
   const refuse = (message: string): AppError =>
     new AppError('CONFLICT_SCHEDULE_NOT_HELD', message, { details: { schedule: name } })
+  if (waitsForCoverage(schedule)) {
+    const firingIds = await listStuckFirings(schedule, store)
+    if (firingIds.length === 0)
+      throw refuse(
+        'no due time of the schedule waits only for missing intervals; let the runs of its sources end first',
+      )
+    if (await store.releaseFirings({ schedule, firingIds, eventIds: [] })) return schedule
+    throw refuse('the schedule has just been changed; try again')
+  }
   if (blocker === null) throw refuse('the schedule does not wait for an earlier due time')
   const { dueAt, runId, state } = blocker
   if (state !== null && !isFinalRunState(state))
     throw refuse(`the schedule waits for the run ${runId}, which is ${state}; let it end or cancel it first`)
   await store.releaseSchedule({ scheduleId: schedule.id, dueAt })
   return schedule
+}
+
+/** The held firings for which the sources have nothing more to run. */
+async function listStuckFirings(schedule: ScheduleRecord, store: Store): Promise<string[]> {
+  const held = await store.listHeldFirings({ scheduleId: schedule.id })
+  const expected = (await findShortfalls(schedule, held, store)).flatMap(({ uncovered, missing }) =>
+    subtractAll(uncovered, missing),
+  )
+  return held.filter((each) => !overlapsAny(each, expected)).map(({ id }) => id)
 }

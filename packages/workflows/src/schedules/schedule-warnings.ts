@@ -2,7 +2,8 @@
 import type { ProblemView } from '@celeriac/contracts'
 import {
   findDay,
-  sourcesOf,
+  startsOnEvents,
+  waitsForCoverage,
   type Instant,
   type JsonObject,
   type ScheduleRecord,
@@ -11,6 +12,7 @@ import {
 } from '@celeriac/core'
 import type { ProblemCode, Timetable } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
+import { compareRhythms, listSourceDags, loadDagSources, sampleDueTimes } from './dag-sources.ts'
 import { isFirstDueTime, timetableOfSchedule } from './schedule-times.ts'
 import { includesInterval, type TimeName } from './times-read.ts'
 
@@ -30,7 +32,9 @@ export async function checkSchedule(
 ): Promise<ProblemView[]> {
   const drops = describeDrops(rules, timesRead)
   const disagreement = await describeDisagreement(rules.spec, store)
+  const misfit = await (waitsForCoverage(rules) ? describeLateSource : describeLoosePairs)(rules, store)
   return [
+    ...(misfit === null ? [] : [toWarning('sources_out_of_step', misfit, 'schedule')]),
     ...(drops === null ? [] : [toWarning('dropped_intervals', drops, 'schedule')]),
     ...(disagreement === null ? [] : [toWarning('sources_never_agree', disagreement, 'schedule')]),
   ]
@@ -60,7 +64,7 @@ function describeDrops({ spec, catchUp, overlap }: Rules, timesRead: ReadonlySet
       ? null
       : 'catch_up: since_success can give one run several days, but run.interval_date is only the first of them; read from run.interval_start to run.interval_end, or set catch_up: all'
   // Events are never missed, but their firings can be skipped.
-  const isTimed = sourcesOf({ spec }).length === 0
+  const isTimed = !startsOnEvents({ spec })
   const causes = [
     ...(catchUp.kind === 'all' || !isTimed ? [] : [`catch_up: ${catchUp.kind}`]),
     ...(overlap === 'skip' || overlap === 'cancel_previous' ? [`overlap: ${overlap}`] : []),
@@ -69,16 +73,43 @@ function describeDrops({ spec, catchUp, overlap }: Rules, timesRead: ReadonlySet
   const fixes = causes
     .map((cause) => (cause.startsWith('overlap') ? 'overlap: queue' : 'catch_up: all'))
     .join(' and ')
-  const alternative = isTimed && timesRead.has('interval_start') ? ', or catch_up: since_success' : ''
+  const alternative =
+    isTimed && !waitsForCoverage({ spec }) && timesRead.has('interval_start')
+      ? ', or catch_up: since_success'
+      : ''
   return `the DAG reads its interval, but ${causes.join(' and ')} can drop due times, whose intervals no run then covers; set ${fixes}${alternative}`
+}
+
+async function describeLoosePairs(rules: Rules, store: Store): Promise<string | null> {
+  const names = listSourceDags(rules)
+  if (names.length < 2) return null
+  const { shareTimes, frequent } = compareRhythms(await loadDagSources(rules, store))
+  if (shareTimes || frequent.length === 0) return null
+  return `${names.join(' and ')} have different due times, so their runs are matched by date, and any one of the day's runs of ${frequent.join(' or ')} is enough; give the sources the same cron, or give this schedule a cron of its own, so that it waits until they have covered its interval`
+}
+
+const noticeableMs = 3_600_000
+
+async function describeLateSource({ spec }: Rules, store: Store): Promise<string | null> {
+  // The due times of `every` depend on when the schedule is created.
+  const own = 'every' in spec ? null : timetableOfSchedule({ spec, anchorAt: 0 })
+  const dueTimes = own === null ? [] : sampleDueTimes(own)
+  for (const { name, dag, schedules, timetable } of await loadDagSources({ spec }, store)) {
+    if (dag !== null && timetable === null && schedules.every(startsOnEvents))
+      return `${name} has no due times, so only its backfills and its runs with --due cover an interval; give it a cron, or remove the times of this schedule to start after each of its runs`
+    const lateMs = Math.max(0, ...dueTimes.map((dueAt) => (timetable?.next(dueAt - 1) ?? dueAt) - dueAt))
+    if (lateMs > noticeableMs)
+      return `the run of ${name} that covers the end of an interval is due up to ${Math.ceil(lateMs / noticeableMs)} hours after it, and this schedule waits for that run; choose due times that ${name} has too`
+  }
+  return null
 }
 
 const horizonMs = 2 * 366 * 86_400_000
 
 /** DAG sources are matched by due date. A source without due times can have a run on any date. */
 async function describeDisagreement(spec: JsonObject, store: Store): Promise<string | null> {
-  const names = sourcesOf({ spec }).flatMap((source) => ('dag' in source ? source.dag : []))
-  if (names.length < 2) return null
+  const names = listSourceDags({ spec })
+  if (names.length < 2 || waitsForCoverage({ spec })) return null
   const timed = new Map<string, readonly Timetable[]>()
   for (const name of names) {
     const dag = await store.findDagVersion({ idOrName: name })

@@ -65,7 +65,7 @@ export const firingView = (firing: FiringRecord): FiringView => ({
   ...(firing.causes && { causes: firing.causes.map(eventView) }),
   state: firing.state,
   reason: firing.reason,
-  message: firing.message,
+  message: firing.message ?? describeOutOfStep(firing),
   run_id: firing.state === 'started' && firing.kind === 'run' ? firing.id : null,
   ...(firing.runState && { run_state: firing.runState }),
   ...(firing.isDoubtful && { is_doubtful: true }),
@@ -73,6 +73,12 @@ export const firingView = (firing: FiringRecord): FiringView => ({
   created_at: isoOf(firing.createdAt),
   started_at: isoOrNull(firing.startedAt),
 })
+
+export function describeOutOfStep({ causes }: Pick<FiringRecord, 'causes'>): string | null {
+  if (!causes?.some(({ isOutOfStep }) => isOutOfStep)) return null
+  const runs = causes.flatMap(({ source, times }) => (times ? `${source} for ${times.due_at}` : []))
+  return `runs for different intervals were matched by date (${runs.join(', ')}); give the schedule a cron of its own, so that it waits until its sources have covered its interval`
+}
 
 export const eventView = (event: ScheduleEvent): ScheduleEventView => ({
   source: { ...parseSourceKey(event.source) },

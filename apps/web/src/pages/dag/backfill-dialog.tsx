@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
 import { useChange, useRead } from '../../api/queries.ts'
 import { usePreferences } from '../../app/preferences.ts'
+import { ScopeFields } from '../../bulk/scope-fields.tsx'
 import { Progress } from '../../learn/progress.tsx'
 import { Tag } from '../../learn/tag.tsx'
 import { RunImpact } from '../../run/again/run-impact.tsx'
@@ -85,6 +86,12 @@ export function BackfillDialog({ dag, schedules, onClose }: BackfillDialogProps)
     >
       <div className={styles['split']}>
         <Stack>
+          <ScopeFields
+            scope={form.scope}
+            kinds={['all', 'from', 'to', 'only']}
+            operators={target.data?.operators ?? []}
+            onChange={(scope) => set({ scope })}
+          />
           <BackfillFields form={form} schedules={timed} onChange={set} />
           {declared.length > 0 && <h3>{t('backfill.values')}</h3>}
           {declared.length > 0 && <p className="hint">{t('backfill.valuesHint')}</p>}

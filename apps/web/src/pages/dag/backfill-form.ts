@@ -1,5 +1,6 @@
 import type { BodyOf } from '@celeriac/client'
 import type { BackfillBody, ScheduleView } from '@celeriac/contracts/http'
+import type { Scope } from '../../bulk/scope-fields.tsx'
 import { valuesToSend, type Declaration, type RunValues } from '../../run/start/run-values.ts'
 
 /** The choice of due times. Names of schedules have a prefix, so that they cannot collide with the other choices. */
@@ -16,6 +17,7 @@ export interface BackfillForm {
   readonly timezone: string
   readonly every: string
   readonly reprocess: BackfillBody['reprocess']
+  readonly scope: Scope
   readonly maxActive: string
   readonly limit: string
   readonly version: string
@@ -41,6 +43,7 @@ export function newBackfillForm(
     timezone,
     every: '1d',
     reprocess: 'none',
+    scope: { kind: 'all', operator: '' },
     maxActive: '',
     limit: '1000',
     version: '',
@@ -56,13 +59,14 @@ export const scheduleNameOf = (times: BackfillTimes): string | undefined =>
 const numberOf = (text: string): number | undefined => (text.trim() === '' ? undefined : Number(text))
 
 export function backfillBodyOf(form: BackfillForm, declared: readonly Declaration[]): BodyOf<'backfillDag'> {
-  const { from, to, times, cron, timezone, every, reprocess } = form
+  const { from, to, times, cron, timezone, every, reprocess, scope } = form
   return {
     from,
     to,
     reprocess,
     schedule: scheduleNameOf(times),
     when: times === 'cron' ? { cron, timezone } : times === 'every' ? { every } : undefined,
+    operators: scope.kind === 'all' ? undefined : { [scope.kind]: [scope.operator] },
     max_active: numberOf(form.maxActive),
     limit: numberOf(form.limit),
     version: numberOf(form.version),

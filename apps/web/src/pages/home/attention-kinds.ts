@@ -85,6 +85,7 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
   },
   failed_firings: { icon: CalendarX, tone: 'bad', next: schedule },
   skipped_events: { icon: CalendarX, tone: 'warn', next: schedule },
+  missing_sources: { icon: CalendarClock, tone: 'warn', next: schedule },
   held_schedule: { icon: CalendarClock, tone: 'warn', next: schedule, example: run },
   missing_intervals: { icon: CalendarX, tone: 'warn', next: schedule },
   undelivered_notifications: {

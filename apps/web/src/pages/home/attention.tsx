@@ -84,7 +84,8 @@ const describeCause = ({
   code,
   version,
   since,
-}: AttentionItem): string => JSON.stringify([kind, subject, operator, code, version, since])
+  source,
+}: AttentionItem): string => JSON.stringify([kind, subject, operator, code, version, since, source])
 
 function Causes({ view: { items, unknown, cut, at }, isStale, onChoose, onRunAgain }: CausesProps) {
   const { t, i18n } = useTranslation('home')

@@ -26,7 +26,13 @@ export function Cause({ item, isGone = false, onChoose, onRunAgain }: CauseProps
   const { number } = useFormats()
   const { kind, subject, count, since, last_at: lastAt, operator_id: operator, version } = item
   const { icon: Icon, tone, next, example } = kinds[kind]
-  const values = { name: subject ?? t('attention.unnamed'), count, shown: number(count), version }
+  const values = {
+    name: subject ?? t('attention.unnamed'),
+    count,
+    shown: number(count),
+    version,
+    source: item.source,
+  }
   const latest = example?.(item)
   // With several teams, an item without an owner needs an admin of the installation. Calls belong to their queues' teams.
   const isShared =

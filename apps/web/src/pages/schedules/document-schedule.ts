@@ -43,7 +43,7 @@ export function writeForm(
   if (change.overlap !== undefined) return setSchedule(document, { ...schedule, overlap: change.overlap })
   if (change.catchUp !== undefined) return setSchedule(document, { ...schedule, catch_up: change.catchUp })
   if (change.kind === 'after') return form.kind === 'after' ? document : setSchedule(document, undefined)
-  const { cron: _cron, timezone: _zone, every: _every, solar: _solar, after, ...settings } = schedule
+  const { cron: _cron, timezone: _zone, every: _every, solar: _solar, ...settings } = schedule
   const times = whenOf({ ...form, ...change }) as JsonObject
-  return setSchedule(document, { ...times, ...(after === 'previous' && { after }), ...settings })
+  return setSchedule(document, { ...times, ...settings })
 }

@@ -12,6 +12,7 @@ import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
 import { DueTimes } from './due-times.tsx'
 import { MissingIntervals } from './missing-intervals.tsx'
+import { MissingSources } from './missing-sources.tsx'
 import { Causes, ScheduleWhen, WaitsFor } from './schedule-events.tsx'
 import { showTargetPart } from './schedule-form.ts'
 import { sourcesOf, targetText } from './schedule-times.ts'
@@ -67,6 +68,7 @@ export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView 
       <Facts facts={facts} />
       <Grid>
         <WaitsFor schedule={schedule} />
+        {Array.isArray(when['after']) && <MissingSources name={name} canRelease={isTimed} />}
         {isTimed && 'dag' in target && <MissingIntervals name={name} />}
         {isTimed && (
           <Card title={t('next')}>

@@ -11,7 +11,7 @@ import { Card, Facts, Row, Stack } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
 import { RunLink } from '../run/operator-wait.tsx'
-import { sourcesOf, textOf, whenText } from './schedule-times.ts'
+import { coveringDagsOf, sourcesOf, textOf, whenText } from './schedule-times.ts'
 
 function Source({ source }: { readonly source: ScheduleEventView['source'] }) {
   const { t } = useTranslation('schedules')
@@ -73,6 +73,11 @@ export function ScheduleWhen({ when }: Pick<ScheduleView, 'when'>) {
       <>
         <span>{whenText(when)}</span>
         {when['after'] === 'previous' && <p className="hint">{t('afterPrevious')}</p>}
+        {coveringDagsOf(when).map(({ dag }, at) => (
+          <p key={at} className="hint">
+            {t('coverage.after', { name: textOf(dag) })}
+          </p>
+        ))}
       </>
     )
   )
@@ -89,6 +94,7 @@ export function NextDue({ schedule }: { readonly schedule: ScheduleView }) {
     <>
       <When at={due} otherwise={t(isListening ? 'onEvents' : 'ended')} />
       {(waits?.previous?.held ?? 0) > 0 && <p className="hint">{t('isHeld')}</p>}
+      {waits?.held_since !== undefined && <p className="hint">{t('coverage.isHeld')}</p>}
     </>
   )
 }

@@ -87,7 +87,7 @@ export function useTimeKinds({ kind }: ScheduleForm): readonly ('cron' | 'every'
 export function WhenFields({ form, set, stored }: FieldsProps & { readonly stored: ScheduleView | null }) {
   const { t } = useTranslation(['schedules', 'common'])
   const timeKinds = useTimeKinds(form)
-  const when = useDeferredValue(whenOf(form))
+  const when = useDeferredValue(whenOf({ ...form, coveringDags: [] }))
   const isComplete = sourcesOf(when) === null && !('solar' in when && (!form.latitude || !form.longitude))
   const isStored =
     isComplete && stored?.enabled && !sourcesOf(stored.when) && whenText(stored.when) === whenText(when)
@@ -107,7 +107,10 @@ export function WhenFields({ form, set, stored }: FieldsProps & { readonly store
         <SourceList sources={form.sources} onChange={(sources) => set({ sources })} />
       )}
       {form.kind !== 'after' && isComplete && <DueTimes when={when} stored={isStored ? stored : undefined} />}
-      {form.kind !== 'after' && form.starts === 'dag' && (
+      {form.kind !== 'after' && !form.followsPrevious && (
+        <SourceList isTimed sources={form.coveringDags} onChange={(coveringDags) => set({ coveringDags })} />
+      )}
+      {form.kind !== 'after' && form.starts === 'dag' && form.coveringDags.length === 0 && (
         <Checkbox
           label={t('followsPrevious')}
           isSelected={form.followsPrevious}

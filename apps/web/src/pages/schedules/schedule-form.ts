@@ -3,7 +3,7 @@ import { partOf, stringifyExact, type JsonValue, type ValueForm } from '@celeria
 import { isList, isObject } from '../../document/json.ts'
 import { readJson, Unreadable } from '../../forms/read-typed.ts'
 import { spellValues, valuesToSend, type Declaration, type RunValues } from '../../run/start/run-values.ts'
-import { sourcesOf, targetText, textOf } from './schedule-times.ts'
+import { coveringDagsOf, sourcesOf, targetText, textOf } from './schedule-times.ts'
 
 const emptyTexts = {
   name: '',
@@ -29,6 +29,7 @@ export type TextName = keyof typeof emptyTexts
 export interface ScheduleForm extends Readonly<Record<TextName, string>> {
   readonly kind: 'cron' | 'every' | 'solar' | 'after'
   readonly sources: readonly JsonValue[]
+  readonly coveringDags: readonly JsonValue[]
   readonly followsPrevious: boolean
   readonly starts: 'dag' | 'task'
   readonly values: RunValues
@@ -45,6 +46,7 @@ export const newForm = (timezone: string, dag = ''): ScheduleForm => ({
   dag,
   kind: 'cron',
   sources: [{ dag: '' }],
+  coveringDags: [],
   followsPrevious: false,
   starts: 'dag',
   values: {},
@@ -62,6 +64,7 @@ export const formOf = (schedule: ScheduleView, timezone: string): ScheduleForm =
   catchUpLimit: String(schedule.catch_up_limit),
   endAt: schedule.end_at ?? '',
   isEnabled: schedule.enabled,
+  coveringDags: coveringDagsOf(schedule.when),
   followsPrevious: schedule.when['after'] === 'previous',
   ...whenFieldsOf(schedule.when),
   ...targetFieldsOf(schedule),
@@ -110,6 +113,7 @@ export function whenOf(form: ScheduleForm): ScheduleView['when'] {
   return {
     ...{ cron: { cron, timezone }, every: { every }, solar: { solar } }[kind],
     ...(form.followsPrevious && form.starts === 'dag' && { after: 'previous' }),
+    ...(form.coveringDags.length > 0 && { after: form.coveringDags }),
   }
 }
 

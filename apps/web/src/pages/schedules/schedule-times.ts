@@ -1,5 +1,5 @@
 import type { ScheduleView } from '@celeriac/contracts/http'
-import type { JsonObject } from '@celeriac/core'
+import { waitsForCoverage, type JsonObject } from '@celeriac/core'
 import i18next from 'i18next'
 import { formatWeekday, normalizeCron, parseCalendarTimes } from './calendar-times.ts'
 
@@ -10,8 +10,14 @@ export const textOf = (value: unknown, otherwise = ''): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : otherwise
 
 /** The sources of a schedule that starts on events; null for one with times. */
-export const sourcesOf = ({ after }: When): readonly JsonObject[] | null =>
-  Array.isArray(after) ? (after as JsonObject[]) : null
+export const sourcesOf = (when: When): readonly JsonObject[] | null =>
+  Array.isArray(when['after']) && !waitsForCoverage({ spec: when as JsonObject })
+    ? (when['after'] as JsonObject[])
+    : null
+
+/** The DAGs that have to cover each interval of a schedule with times. */
+export const coveringDagsOf = (when: When): readonly JsonObject[] =>
+  waitsForCoverage({ spec: when as JsonObject }) ? (when['after'] as JsonObject[]) : []
 
 export const solarEvents = [
   'dawn_astronomical',

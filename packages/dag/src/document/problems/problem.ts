@@ -77,6 +77,9 @@ export const problemCodes = {
   uneven_interval: warning(
     'The DAG reads `run.interval_date`, and new times make its next interval shorter or longer.',
   ),
+  sources_out_of_step: warning(
+    'The due times of the DAG sources of `schedule.after` do not fit each other, or those of the schedule.',
+  ),
   sources_never_agree: warning('The DAG sources of `schedule.after` are never due on the same date.'),
   empty_interval: warning('The DAG reads its interval, and the run was started by hand without a due time.'),
   repeated_interval: warning('The DAG reads its interval, and another run covers the same time.'),

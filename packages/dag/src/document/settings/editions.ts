@@ -13,6 +13,8 @@ import type { Frames } from './read-frames.ts'
 
 export interface EditionDefaults {
   readonly frames: Frames | null
+  /** Whether a schedule on events goes by the intervals of its DAG sources, even if those run at most once a day. */
+  readonly followsIntervals: boolean
   /** Whether the document is read as one that `usesWorkflowSyntax`, whatever it holds. */
   readonly isWorkflow: boolean
   /** Whether a model requires the inputs that its training always had, and answers lists instead of JSON text. */
@@ -23,13 +25,23 @@ export interface EditionDefaults {
 
 const withoutEdition: EditionDefaults = {
   frames: null,
+  followsIntervals: false,
   isWorkflow: false,
   hasExactSignatures: false,
   hasRarePositive: false,
 }
 
 const editions: ReadonlyMap<number, EditionDefaults> = new Map([
-  [2027, { frames: 'pandas', isWorkflow: true, hasExactSignatures: true, hasRarePositive: true }],
+  [
+    2027,
+    {
+      frames: 'pandas',
+      followsIntervals: true,
+      isWorkflow: true,
+      hasExactSignatures: true,
+      hasRarePositive: true,
+    },
+  ],
 ])
 
 /** New documents get this edition. */

@@ -1,5 +1,4 @@
 import { readDocumentSchedule, type DocumentSchedule } from '../../schedule/document-schedule.ts'
-import { isEventWhen } from '../../schedule/schedule-spec.ts'
 import { timeZoneWarning } from '../../schedule/time-zone-name.ts'
 import type { DagSetting } from './dag-setting.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
@@ -34,9 +33,8 @@ export function readSchedule(
       problems.add({ code: 'invalid_value', message: `schedule: ${message}`, path: locate(path) })
     return null
   }
-  if (isEventWhen(read.spec)) return { ...read, afterPath: locate(['after']) }
   const warning = 'timezone' in read.spec ? timeZoneWarning(read.spec.timezone) : null
   if (warning !== null)
     problems.add({ code: 'fixed_time_zone', message: `schedule: ${warning}`, path: locate(['timezone']) })
-  return read
+  return Array.isArray(read.spec.after) ? { ...read, afterPath: locate(['after']) } : read
 }

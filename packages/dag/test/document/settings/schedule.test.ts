@@ -96,7 +96,8 @@ test.each([
   ['{after: [{drift: m, backfills: true}]}', 'schedule.after[0]', 'backfills'],
   ['{after: [{dag: a}, {dag: a, backfills: true}]}', 'schedule.after[1]', 'listed twice'],
   ['{after: [{dag: a}], catch_up: none}', 'schedule.catch_up', 'events are never missed'],
-  ['{every: 1h, after: [{dag: a}]}', 'schedule', 'stands in place of them'],
+  ['{every: 1h, after: [{dataset: 7}]}', 'schedule', 'or a list of DAGs'],
+  ['{every: 1h, after: [{dag: a}], catch_up: since_success}', 'schedule.catch_up', 'use all'],
   ['{every: 1h, after: previous, overlap: cancel_previous}', 'schedule.overlap', 'use queue or skip'],
 ])('%s is refused at %s', (text, path, advice) => {
   expect(parse(`schedule: ${text}\n${dag}`)).toMatchObject({

@@ -18,8 +18,7 @@ const expire: Statement = {
         select run_id from run_deadlines where due_at <= now() order by due_at limit $1 for update skip locked
       )) returning run_id
     )
-    select (select queue_notifications(r, 'deadline') from runs r where r.id = e.run_id and r.finished_at is null)
-    from expired e`,
+    select notify_missed_deadline(e.run_id) from expired e`,
 }
 
 export const setNotificationDefaults: Operation<'setNotificationDefaults'> = async (database, rules) => {

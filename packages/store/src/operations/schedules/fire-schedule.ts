@@ -4,7 +4,9 @@ import {
   extraRunMark,
   followsPrevious,
   maxWaitingFirings,
+  waitsForCoverage,
   waitsForOpenRuns,
+  type AwaitedInterval,
   type FireRequest,
   type FiringRecord,
   type FiringStart,
@@ -17,6 +19,7 @@ import { openRunLimitReached } from '../open-run-limits.ts'
 import { settleActiveFirings } from './active-firings.ts'
 import { isEnabledText } from './columns.ts'
 import { takeNews } from './events.ts'
+import { reviewHeldFirings } from './held-firings.ts'
 import { fateOfStart, insertFiring, reachedByStart, writeStart, type FiringFate } from './start-firing.ts'
 import { blockUntilSuccess, hasBlocker } from './waits.ts'
 
@@ -39,9 +42,9 @@ export const fireSchedule: Operation<'fireSchedule'> = async (database, request)
       const missed = await insertFiring(db, request.schedule, { ...due, cause: 'due' }, fate)
       if (missed !== null) firings.push(missed)
     }
-    firings.push(
-      ...(request.cause === 'manual' ? await fireNow(db, request) : await fireInOrder(db, request)),
-    )
+    await startDeadlines(db, request.schedule, request.deadlines ?? [])
+    const fire = request.cause === 'manual' ? fireNow : isToBeHeld(request) ? hold : fireInOrder
+    firings.push(...(await fire(db, request)))
     if (request.cause !== 'manual') await moveOn(db, request)
     return { kind: 'fired', firings }
   })
@@ -75,6 +78,41 @@ async function fireNow(db: Queryable, request: FireRequest): Promise<readonly Fi
     fired.push(firing)
   }
   return fired
+}
+
+/** A due time has no interval if the times of its entry cannot be read, and then fails at once. */
+const isToBeHeld = ({ schedule, due }: FireRequest): boolean =>
+  waitsForCoverage(schedule) && due.every(({ intervalStart }) => typeof intervalStart === 'number')
+
+async function hold(db: Queryable, { schedule, due, cause }: FireRequest): Promise<readonly FiringRecord[]> {
+  const held: FiringRecord[] = []
+  for (const each of due) {
+    const firing = await insertFiring(db, schedule, { ...each, cause }, { state: 'waiting', isHeld: true })
+    if (firing !== null) held.push(firing)
+  }
+  await reviewHeldFirings(db, schedule)
+  return held
+}
+
+/** A run takes over the deadline of its firing. A deadline expires in silence if nothing waits under its id any more. */
+async function startDeadlines(
+  db: Queryable,
+  { id }: ScheduleRecord,
+  intervals: readonly AwaitedInterval[],
+): Promise<void> {
+  if (intervals.length === 0) return
+  await rowsOf(
+    db,
+    sql`
+      insert into run_deadlines (run_id, due_at)
+      select i.id, to_timestamp((i."endAt" + d.ms) / 1000)
+      from schedules s, find_schedule_rules(s) r, lateral (
+        select coalesce(r.o_rules ->> 'deadlineMs', (select rules ->> 'deadlineMs' from notification_defaults where id = 1))::float8 as ms
+      ) d, jsonb_to_recordset(${JSON.stringify(intervals)}::jsonb) as i (id uuid, "startAt" float8, "endAt" float8)
+      where s.id = ${id}::uuid and d.ms is not null
+        and owes_interval(s, to_timestamp(i."startAt" / 1000), to_timestamp(i."endAt" / 1000))
+      on conflict do nothing`,
+  )
 }
 
 async function fireInOrder(db: Queryable, request: FireRequest): Promise<readonly FiringRecord[]> {

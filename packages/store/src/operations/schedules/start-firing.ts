@@ -12,7 +12,7 @@ export const kindOf = (schedule: Pick<ScheduleRecord, 'target'>): FiringRecord['
 
 /** Values of the columns that say what became of a firing. */
 export type FiringFate =
-  | { readonly state: 'waiting' }
+  | { readonly state: 'waiting'; readonly isHeld?: true }
   | { readonly state: 'started'; readonly isOpen: boolean }
   | { readonly state: 'skipped' | 'failed'; readonly reason: string; readonly message?: string }
 
@@ -39,12 +39,12 @@ export async function insertFiring(
     db,
     sql`
       insert into schedule_firings as f
-        (id, schedule_id, due_at, interval_start, cause, causes, kind, created_at, state, reason, message, started_at, is_open)
+        (id, schedule_id, due_at, interval_start, cause, causes, kind, created_at, state, reason, message, started_at, is_open, is_held)
       values (
         ${firing.id}::uuid, ${schedule.id}::uuid, to_timestamp(${firing.dueAt}::float8 / 1000)::timestamptz(3),
         to_timestamp(${firing.intervalStart ?? null}::float8 / 1000)::timestamptz(3),
         ${firing.cause}, ${firing.causes ? storableJson(firing.causes) : null}::jsonb,
-        ${kindOf(schedule)}, now(), ${fateColumns(fate)}
+        ${kindOf(schedule)}, now(), ${fateColumns(fate)}, ${'isHeld' in fate}::boolean
       )
       on conflict do nothing
       returning ${sql.raw(firingColumns)}`,

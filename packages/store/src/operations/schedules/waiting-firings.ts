@@ -9,7 +9,7 @@ import { fateOfStart, reachedByStart, settleFiring, writeStart } from './start-f
 import { blockUntilSuccess, hasBlocker } from './waits.ts'
 
 /**
- * The oldest of each entry. The index of what waits is read whole: 100 firings of an entry at most. What is active is a
+ * The oldest of each entry. The index of what waits is read whole, but has no held firings. What is active is a
  * hint for whoever cancels; the start itself looks again, under the entry's lock. `lateral … offset 0` keeps the planner from
  * scanning the entries and joining.
  */
@@ -27,14 +27,14 @@ const oldestWaiting: Statement = {
       ) as active
     from (
       select distinct on (schedule_id) id, schedule_id from schedule_firings
-      where state = 'waiting' order by schedule_id, due_at, id
+      where state = 'waiting' and not is_held order by schedule_id, due_at, id
     ) w
     cross join lateral (select * from schedules s where id = w.schedule_id and ${isEnabledText} offset 0) s
     where (select 1 from schedule_blockers b where b.schedule_id = s.id) is null
     limit $1`,
 }
 
-/** Index: `schedule_firings_waiting`, empty at most times. */
+/** Index: `schedule_firings_ready`, empty at most times. */
 export const listWaitingFirings: Operation<'listWaitingFirings'> = (database, { limit }) => {
   return database.call(oldestWaiting, [limit])
 }
@@ -54,7 +54,7 @@ export const startWaitingFiring: Operation<'startWaitingFiring'> = async (databa
 
     const waits = await rowsOf(
       db,
-      sql`select 1 from schedule_firings where id = ${firingId}::uuid and state = 'waiting'`,
+      sql`select 1 from schedule_firings where id = ${firingId}::uuid and state = 'waiting' and not is_held`,
     )
     const active = await settleActiveFirings(db, schedule)
     const isBlocked = await hasBlocker(db, schedule)

@@ -14,6 +14,7 @@ import { inlined, rowsOf } from '../../sql-rows.ts'
 import { storableJson } from '../../storable-json.ts'
 import { isUuid } from '../../uuid.ts'
 import { limitOf, scheduleColumns } from './columns.ts'
+import { reviewHeldFirings } from './held-firings.ts'
 
 const instant = (param: string): string => `to_timestamp(${param}::float8 / 1000)::timestamptz(3)`
 
@@ -105,6 +106,7 @@ export async function changeSchedule(
   const [row] = await rowsOf<ScheduleRecord>(db, inlined(update, params))
   if (row === undefined) return null
   if (!settings.isEnabled) await rowsOf(db, inlined(giveUpWaiting, [id]))
+  else await reviewHeldFirings(db, row)
   return row
 }
 

@@ -122,7 +122,7 @@ export async function submitSelection(
   selection: RunSelection,
   deps: Deps & MaterializeDeps,
 ): Promise<Awaited<ReturnType<typeof submitRun>> & { readonly sourceId?: string }> {
-  const runId = deps.newId()
+  const runId = submission.runId ?? deps.newId()
   const { sourceId, given, settled, replaced } = await planSelection(runId, submission, selection, deps)
   if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
   const origin = replaced === null ? {} : await standInFor(replaced, submission.dag.plan, deps)
@@ -152,6 +152,7 @@ export async function submitSelection(
       mayExist = false
     throw error
   } finally {
-    if (!mayExist) await openFolder(deps.artifacts, 'runs').delete(runId)
+    // Another request may be using an id that was given, so its folder is left to retention.
+    if (!mayExist && submission.runId === undefined) await openFolder(deps.artifacts, 'runs').delete(runId)
   }
 }

@@ -1,0 +1,71 @@
+/**
+ * Firings that wait for their sources to cover them. Every transaction that could end such a wait writes an event, so the order
+ * of commits does not matter and nothing is polled.
+ */
+import { sql } from 'drizzle-orm'
+import { waitsForCoverage, type AwaitedInterval, type ScheduleRecord } from '@celeriac/core'
+import type { Operation, Queryable, Statement } from '../../database.ts'
+import { epochMsText } from '../../schema/columns.ts'
+import { rowsOf } from '../../sql-rows.ts'
+import { settleActiveFirings } from './active-firings.ts'
+
+// Index: `schedule_firings_waiting`.
+const held: Statement = {
+  name: 'list_held_firings',
+  text: `
+    select id, ${epochMsText('interval_start')} as "startAt", ${epochMsText('due_at')} as "endAt" from schedule_firings
+    where schedule_id = $1 and state = 'waiting' and is_held
+      and due_at > coalesce(to_timestamp($2::float8 / 1000), '-infinity')
+      and interval_start < coalesce(to_timestamp($3::float8 / 1000), 'infinity')
+    order by due_at limit $4`,
+}
+
+export const listHeldFirings: Operation<'listHeldFirings'> = (
+  database,
+  { scheduleId, range, limit = null },
+) => database.call<AwaitedInterval>(held, [scheduleId, range?.startAt ?? null, range?.endAt ?? null, limit])
+
+const isAmong = (ids: readonly string[]) => sql`id = any(${`{${ids.join(',')}}`}::uuid[])`
+const isWaiting = ({ id }: ScheduleRecord) => sql`schedule_id = ${id}::uuid and state = 'waiting'`
+
+export const releaseFirings: Operation<'releaseFirings'> = (database, { schedule, firingIds, eventIds }) =>
+  database.transaction(async (db) => {
+    const locked = await rowsOf(
+      db,
+      sql`select 1 from schedules where id = ${schedule.id}::uuid and version = ${schedule.version} for update`,
+    )
+    if (locked.length === 0) return false
+    const released = await rowsOf(
+      db,
+      sql`
+        with used as (delete from schedule_events where ${isAmong(eventIds)})
+        update schedule_firings set is_held = false where ${isWaiting(schedule)} and is_held and ${isAmong(firingIds)} returning 1`,
+    )
+    if (released.length > 0) await applyOverlap(db, schedule)
+    return true
+  })
+
+/** Of the released firings, `cancel_previous` keeps the latest, and `skip` the oldest unless one is running. */
+async function applyOverlap(db: Queryable, schedule: ScheduleRecord): Promise<void> {
+  if (schedule.overlap === 'allow' || schedule.overlap === 'queue') return
+  const skips = schedule.overlap === 'skip'
+  const kept = skips && (await settleActiveFirings(db, schedule)).length > 0 ? 0 : 1
+  await rowsOf(
+    db,
+    sql`
+      update schedule_firings set state = 'skipped', reason = ${skips ? 'overlap' : 'superseded'} where id = any(array(
+        select id from schedule_firings where ${isWaiting(schedule)} and not is_held
+        order by due_at ${skips ? sql`asc` : sql`desc`} offset ${kept}
+      ))`,
+  )
+}
+
+/** Has a beat check all held firings of the entry, or releases them if it no longer waits for coverage. */
+export async function reviewHeldFirings(db: Queryable, schedule: ScheduleRecord): Promise<void> {
+  await rowsOf(
+    db,
+    waitsForCoverage(schedule)
+      ? sql`select write_events(array[${schedule.id}::uuid], 'coverage', '{}')`
+      : sql`update schedule_firings set is_held = false where ${isWaiting(schedule)} and is_held`,
+  )
+}

@@ -1,0 +1,100 @@
+/** The DAGs that a schedule follows, their due times, and how their runs pair. */
+import {
+  isMapping,
+  sourcesOf,
+  type DagVersionRecord,
+  type Instant,
+  type PairingRules,
+  type ScheduleRecord,
+  type Store,
+} from '@celeriac/core'
+import { editionDefaults, type Timetable } from '@celeriac/dag'
+import { findScheduledDag } from './coverage.ts'
+import { timetableOfSchedule } from './schedule-times.ts'
+
+export interface DagSource {
+  /** As the follower writes it, which may be a former name. */
+  readonly name: string
+  readonly dag: DagVersionRecord | null
+  /** The schedule of its document, or else all that start it. */
+  readonly schedules: readonly ScheduleRecord[]
+  /** Null unless all its schedules have the same due times. */
+  readonly timetable: Timetable | null
+}
+
+type Follower = Pick<ScheduleRecord, 'spec'>
+
+export const listSourceDags = (follower: Follower): string[] =>
+  sourcesOf(follower).flatMap((source) => ('dag' in source ? source.dag : []))
+
+export const loadDagSources = (follower: Follower, store: Store): Promise<DagSource[]> =>
+  Promise.all(listSourceDags(follower).map((name) => loadDagSource(name, [], store)))
+
+async function loadDagSource(name: string, trail: readonly string[], store: Store): Promise<DagSource> {
+  const dag = trail.includes(name) ? null : await store.findDagVersion({ idOrName: name })
+  const all = dag === null ? [] : await store.listDagSchedules(dag)
+  const own = all.filter(({ ownerDagId }) => ownerDagId !== null)
+  const schedules = own.length > 0 ? own : all
+  const timetables: (Timetable | null)[] = []
+  for (const schedule of schedules) {
+    // A schedule on events has the times of its first DAG source.
+    const [first] = listSourceDags(schedule)
+    timetables.push(
+      timetableOfSchedule(schedule) ??
+        (first === undefined ? null : (await loadDagSource(first, [...trail, name], store)).timetable),
+    )
+  }
+  return { name, dag, schedules, timetable: haveSameTimes(timetables) ? (timetables[0] ?? null) : null }
+}
+
+const probeStepMs = ((8 * 24 + 7) * 3_600 + 67) * 1_000
+
+/**
+ * Timetables are compared by their due times, since `@hourly` is the same in London and in Berlin. The probes visit every
+ * month, weekday and hour. They are fixed, so that the answer does not change from one look to the next.
+ */
+export const sampleDueTimes = (timetable: Timetable): Instant[] =>
+  Array.from(
+    { length: 48 },
+    (_, index) => timetable.next(Date.UTC(2028, 0) + index * probeStepMs) ?? [],
+  ).flat()
+
+const haveSameTimes = (timetables: readonly (Timetable | null)[]): boolean =>
+  !timetables.includes(null) &&
+  (timetables.length < 2 || new Set(timetables.map((each) => each && sampleDueTimes(each).join())).size === 1)
+
+const isFrequent = ({ timetable }: DagSource): boolean =>
+  timetable !== null &&
+  sampleDueTimes(timetable).some(
+    (dueAt) => timetable.dateOf(timetable.next(dueAt) ?? 0) === timetable.dateOf(dueAt),
+  )
+
+export interface Rhythms {
+  readonly shareTimes: boolean
+  /** The names of the sources that are due several times a day, so that a date does not identify their runs. */
+  readonly frequent: readonly string[]
+}
+
+export const compareRhythms = (sources: readonly DagSource[]): Rhythms => ({
+  shareTimes: sources.length > 1 && haveSameTimes(sources.map(({ timetable }) => timetable)),
+  frequent: sources.filter(isFrequent).map(({ name }) => name),
+})
+
+export interface Pairing extends Required<PairingRules>, Rhythms {
+  /** Empty unless the schedule has several DAG sources. */
+  readonly sources: readonly DagSource[]
+}
+
+/** Without an edition, daily sources pair by date, so that a run by hand can stand in for a failed one. */
+export async function findPairing(schedule: ScheduleRecord, store: Store): Promise<Pairing> {
+  const count = listSourceDags(schedule).length
+  const sources = count > 1 ? await loadDagSources(schedule, store) : []
+  const { edition, dag } = (count > 0 ? await findScheduledDag(schedule, store) : null)?.document ?? {}
+  const { followsIntervals } = editionDefaults(
+    edition ?? (dag !== undefined && isMapping(dag) ? dag['edition'] : null),
+  )
+  const rhythms = compareRhythms(sources)
+  const isDaily = rhythms.frequent.length === 0
+  const byDueTime = rhythms.shareTimes && (followsIntervals || !isDaily)
+  return { ...rhythms, sources, byDueTime, followsIntervals: byDueTime || (followsIntervals && isDaily) }
+}
