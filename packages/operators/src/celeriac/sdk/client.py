@@ -21,6 +21,7 @@ from .estimators import export_estimator
 from .expressions import omit_none, to_json
 from .frames import Dataset
 from .models import Model
+from .periods import PeriodMethods
 from .runs import Run
 from .submission import DagSource, load_document, report_answer, send_document
 from .target import find_target
@@ -30,7 +31,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
 
-class Client:
+class Client(PeriodMethods):
     """Finds the server and the token as the `celeriac` command does. The arguments take precedence, like its flags."""
 
     def __init__(
@@ -190,7 +191,7 @@ class Client:
     ) -> Json:
         """Creates or replaces a schedule, named after the DAG by default. `settings` are such as `overlap="skip"`."""
         events = None if after is None else write_events(after)
-        if [cron is not None, every is not None, isinstance(events, list)].count(True) != 1:
+        if None not in (cron, every) or (cron is None and every is None and not isinstance(events, list)):
             raise CeleriacError(
                 'give either a cron expression or an interval, such as every="1h", or events, such as after=["ingest"]'
             )
@@ -217,7 +218,7 @@ class Client:
         return Run(self._transport, firing["run_id"])
 
     def release(self, schedule: str) -> Json:
-        """Lets a schedule with `after="previous"` go on, although its previous run has not succeeded."""
+        """Lets a schedule go on without its previous run, or without the intervals that its sources are missing."""
         return self._transport.send("POST", route("schedules", schedule, "release"))
 
     def unschedule(self, schedule: str) -> None:
