@@ -17,6 +17,7 @@ const programs = [
   'engine',
   'fairness',
   'fleet',
+  'followers',
   'tasks',
   'predict',
   'overload',
@@ -40,6 +41,7 @@ const fromSource = {
   locality: 'storage/locality.ts',
   masking: 'masking/main.ts',
   fleet: 'fleet/main.ts',
+  followers: 'followers/main.ts',
   growth: 'growth/main.ts',
   compute: 'compute/overhead.ts',
   'label-encoding': 'python/label_encoding.py',
@@ -61,7 +63,7 @@ const isEmbedded = ['apply', 'training', 'start', 'steps', 'masking', 'fleet'].i
 const services = name === 'start' ? await ensureRedis() : isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
-  ['chain', 'engine', 'growth', 'sql', 'workflows'].includes(name) || isEmbedded
+  ['chain', 'engine', 'followers', 'growth', 'sql', 'workflows'].includes(name) || isEmbedded
     ? null
     : openVhost(services.TEST_AMQP_URL, 'bench')
 const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null

@@ -1,0 +1,119 @@
+import { failed } from '@celeriac/testkit'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { runCli } from '../../apps/cli/test/cli-harness.ts'
+import { documentOf } from '../../apps/scheduler/test/starts/installation.ts'
+import { checkFollowers } from './follower-ledger.ts'
+import { FollowerSite } from './follower-site.ts'
+
+const site = new FollowerSite()
+beforeAll(() => site.start())
+afterAll(() => site.stop())
+
+// followers.slow.ts plays every mishap in every rhythm.
+test.for<[string, number, string[]]>([
+  ['sources with the same times', 0, ['failure of one source', 'failure of the other']],
+  ['sources with other times', 1, ['failure of one source', 'rerun']],
+  ['sources whose waits are starved', 5, ['starved wait']],
+])('a follower of %s reports each row once, or attention names it', ([, seed, mishaps]) =>
+  checkFollowers(site, seed, mishaps),
+)
+
+const publish = (name: string, schedule: object, top = {}, operator = {}) =>
+  site.call('POST', 'dags', documentOf(name, { schedule, ...top }, operator))
+async function reach(time: string): Promise<void> {
+  site.time.now = Date.parse(time)
+  await site.settle()
+}
+async function celeriac(command: string): Promise<string> {
+  const { out, err } = await runCli(
+    ...command.split(' '),
+    '--server',
+    site.access.server,
+    '--token',
+    site.access.token,
+  )
+  return out + err
+}
+
+test('a held due time misses its deadline, is explained, and can be released', async () => {
+  await reach('2023-05-01T00:05:00Z')
+  const hourly = { cron: '@hourly', catch_up: 'all', end_at: '2023-05-01T02:00:00Z' }
+  const late = { notify: { on_deadline: 'on-call', deadline: '1h' } }
+  site.scripts.set('broken', () => failed(false))
+  await publish('sound', hourly)
+  await publish('broken', { ...hourly, after: 'previous' }, late)
+  await publish('paired', { after: [{ dag: 'sound' }, { dag: 'broken' }] }, late)
+  await publish('covered', { ...hourly, after: [{ dag: 'broken' }] }, late)
+  await reach('2023-05-01T02:05:00Z')
+  await site.store.expireRunDeadlines({ limit: 100 })
+  await expect
+    .poll(async () => {
+      const { items } = await site.store.listNotifications({ limit: 100 })
+      return items
+        .flatMap(({ run, event }) => (run.firing ? `${event} ${run.dag} ${run.dueAt?.slice(11, 13)}` : []))
+        .toSorted()
+    })
+    .toEqual(
+      ['broken 02', 'covered 01', 'covered 02', 'paired 01', 'paired 02'].map((each) => `deadline ${each}`),
+    )
+  const gap = '2023-05-01T00:00:00Z to 2023-05-01T01:00:00Z'
+  for (const name of ['paired', 'covered'])
+    expect(await celeriac(`explain ${name}`)).toContain(`missing   ${gap}`)
+  expect(await celeriac('attention')).toContain(
+    'schedule covered holds 1 due time, because intervals of broken are missing',
+  )
+  expect(await celeriac('backfill covered --from 2023-04-30 --to 2023-04-30')).toContain(
+    'the source broken has not covered',
+  )
+  await site.call('POST', 'schedules/covered/release')
+  await site.settle()
+  expect(await site.listRuns('covered')).toHaveLength(1)
+})
+
+test('a run by hand stands in for a daily source only without an edition, and with a warning', async () => {
+  await reach('2023-04-01T01:00:00Z')
+  const after = [{ dag: 'early' }, { dag: 'paused' }]
+  await publish('early', { cron: '0 2 * * *' })
+  await publish('paused', { cron: '0 2 * * *', start_paused: true })
+  await publish('lenient', { after })
+  await publish('strict', { after }, { edition: 2027 })
+  await site.call('POST', 'dags/paused/runs', {})
+  await reach('2023-04-01T02:05:00Z')
+  expect((await site.call('GET', 'schedules/lenient/firings')).items).toMatchObject([
+    { state: 'started', message: expect.stringContaining('matched by date') },
+  ])
+  expect(await site.listRuns('strict')).toEqual([])
+  expect(await site.listItems('strict')).toMatchObject([{ kind: 'missing_sources', source: 'paused' }])
+
+  await publish('often', { cron: '@hourly', start_paused: true })
+  for (const schedule of [{ after: [{ dag: 'often' }, { dag: 'early' }] }, { cron: '0 6 * * *', after }])
+    expect((await publish('misfit', schedule)).warnings).toContainEqual(
+      expect.objectContaining({ code: 'sources_out_of_step' }),
+    )
+})
+
+test('a bulk rerun and a backfill run only the selected operators', async () => {
+  await reach('2023-03-01T01:00:00Z')
+  const backfill = 'backfill sales --from 2023-02-01 --to 2023-02-02'
+  /** How often the upstream operator and the last one have run by the end of the command. */
+  const countAfter = async (command: string): Promise<number[]> => {
+    expect(await celeriac(command)).not.toMatch(/error|refused/)
+    await site.settle()
+    const runs = await site.listRuns('sales')
+    return ['first', 'sales'].map((operator) => runs.flatMap(({ id }) => site.attempts(id, operator)).length)
+  }
+  await publish('sales', { cron: '@daily' })
+  expect(await celeriac(`${backfill} --only sales`)).toContain('no run to take the outputs of first')
+  site.scripts.set('sales', () => failed(false))
+  expect(await countAfter(backfill)).toEqual([2, 2])
+  await publish('sales', { cron: '@daily' }, {}, { params: { query: 'SELECT 2' } })
+  expect(await countAfter('dags rerun sales --all --newest --from-operator failed')).toEqual([2, 4])
+  site.scripts.delete('sales')
+  expect(await countAfter(`${backfill} --reprocess failed --from-operator sales`)).toEqual([2, 6])
+  expect(await celeriac(`${backfill} --reprocess failed --plan`)).toContain('0 to run')
+  expect(await countAfter('dags rerun sales --all --state succeeded --only sales')).toEqual([2, 8])
+  expect(await celeriac(`${backfill} --only sales --plan`)).toContain('2 to run')
+  expect(await countAfter(`${backfill} --only sales`)).toEqual([2, 10])
+  expect(await countAfter(`${backfill} --only sales`)).toEqual([2, 10])
+  expect(await countAfter(`${backfill} --to-operator first`)).toEqual([4, 10])
+})
