@@ -54,6 +54,9 @@ function findGroups(text: string, patterns: readonly RegExp[]): Span[] {
 export const findUrlPasswords = (text: string): Span[] =>
   text.includes('://') ? findGroups(text, urlPasswords) : []
 
+/** Test runners such as dbt end with `PASS=12 WARN=0 ERROR=1`. */
+const testCount = /^PASS=(?:\d{1,3}(?:$|\s)|\d{1,6} [A-Z]{1,9}=\d{1,6} [A-Z]{1,9}=\d)/
+
 /** Finds the values in `name=value` and `"name": value`, with their quotes or ODBC's braces. */
 function findAssignedValues(text: string, isSecret: (name: string) => boolean): Span[] {
   const names = /(?<![\w.-])([\w.-]+)(?: ?= ?|["'] ?: ?)/g
@@ -65,7 +68,7 @@ function findAssignedValues(text: string, isSecret: (name: string) => boolean): 
     const isMasked = /^(?:'\*{3}'|"\*{3}"|\*{3}(?:$|[\s,;&'")}\]]))/.test(
       text.slice(names.lastIndex, names.lastIndex + 5),
     )
-    if (isMasked) continue
+    if (isMasked || testCount.test(text.slice(match.index, match.index + 50))) continue
     spans.push([names.lastIndex, value.lastIndex])
     names.lastIndex = value.lastIndex
   }

@@ -43,6 +43,7 @@ _VALUE = re.compile(
     r""""(?:\\.|[^"\\])*"?|'(?:\\.|[^'\\])*'?|\{(?:\}\}|[^}])*\}?|(?:Bearer |Basic )?[^\s&;]+""", re.DOTALL
 )
 _MASKED = re.compile(r"""'\*{3}'|"\*{3}"|\*{3}(?:\Z|[\s,;&'")}\]])""")
+_TEST_COUNT = re.compile(r"PASS=\d{1,3}(?:\Z|\s)|PASS=\d{1,6} [A-Z]{1,9}=\d{1,6} [A-Z]{1,9}=\d", re.ASCII)
 _SIGNATURE = re.compile(r"(?:^|-)sig$|-signature$", re.IGNORECASE)
 
 
@@ -65,6 +66,8 @@ def find_secret_spans(text: str, is_secret: Callable[[str], bool]) -> list[Span]
     position = 0
     while name := _NAME.search(text, position):
         position = name.end()
+        if _TEST_COUNT.match(text, name.start()):
+            continue
         if is_secret(name[1]) and not _MASKED.match(text, position) and (value := _VALUE.match(text, position)):
             spans.append(value.span())
             position = value.end()
