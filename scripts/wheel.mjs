@@ -27,6 +27,8 @@ export function writeWheel(directory, manifest, destination) {
   add(join(root, 'apps/cli/wheel', platform), platform)
   add(directory, platform, (path) => !path.endsWith('.d.ts'))
   for (const [folder, { os, cpu }] of lockedDependencies(root)) {
+    // It stands in for Python, which a wheel always has.
+    if (folder === 'node_modules/pyodide') continue
     if (os || cpu)
       throw new Error(`${folder} runs only on some systems, so the wheel cannot have the tag ${tag}`)
     add(join(root, folder), `${platform}/${folder}`, (path) => !unused.test(path))
