@@ -11,6 +11,7 @@ import { finalStates } from '../support/api-client.ts'
 import { inProcessCli } from '../support/in-process-cli.ts'
 import { Platform } from '../support/platform.ts'
 import { root } from '../support/processes.ts'
+import { checkLayout, layouts } from './project-layouts.ts'
 
 const asked: string[] = []
 const jobs = createServer((request, answer) => {
@@ -314,3 +315,7 @@ test('a follower waits for 06:00 of the day of its source, and then for an HTTP 
   await expect.poll(async () => (await json('runs', '--dag', 'follower')).items[0]?.state).toBe('succeeded')
   expect(asked).toEqual(['/jobs/2024-02-28', '/jobs/2024-02-28'])
 })
+
+test.each(layouts)('apply, run, Client and Dag.test send the same files of a $name project', (layout) =>
+  checkLayout(layout, platform),
+)

@@ -3,9 +3,11 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { createFolder, writeFiles, yamlDag } from '../../apps/cli/test/project-folders.ts'
 import { inProcessCli } from '../support/in-process-cli.ts'
 import { Platform } from '../support/platform.ts'
 import { PlatformProcess, root } from '../support/processes.ts'
+import { checkLayout, layouts } from './project-layouts.ts'
 
 const python = process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python')
 const checks = join(import.meta.dirname, 'python_sdk.py')
@@ -111,6 +113,27 @@ def stamped(): ops.sql(query=f"SELECT {STARTED} AS started")
     expect(ran.code).toBe(0)
   },
 )
+
+test('apply, run, Client and Dag.test send the same files of a project', () =>
+  checkLayout(layouts[1]!, platform))
+
+test('apply names the operators and files that changed, and a package that no worker has', async () => {
+  const step = (name: string) => `{ algo_name: python, params: { file: ${name}.py, inputs: [] } }`
+  const folder = createFolder({
+    'dag.yaml': `${yamlDag('edited', step('a'))}    b: ${step('b')}\n`,
+    'a.py': 'import pandas, shared',
+    'b.py': 'try:\n    import optional_speedup\nexcept ImportError:\n    pass',
+    'shared.py': '',
+  })
+  const apply = (...flags: string[]) => inProcessCli(platform, 'apply', folder, '--no-syntax-check', ...flags)
+  expect(await apply('--strict')).toMatchObject({ code: 0 })
+  writeFiles(folder, { 'shared.py': 'import absent_package\nopen("rates.csv")', 'rates.csv': '' })
+  const { stdout } = await apply('--dry-run')
+  expect(stdout).toMatch(/now v2.*\n {4}a changed: rates.csv \(added\), shared.py\nplan:/)
+  expect(stdout).toMatch(
+    /dag.yaml:5:\d+: warning unknown_import: a imports absent_package, which no worker has/,
+  )
+})
 
 test('waiting outlasts a restart of the server', async () => {
   // The run waits for its retry until it is cancelled.

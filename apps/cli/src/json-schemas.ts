@@ -3,6 +3,7 @@ import {
   userSchema,
   logPageSchema,
   previewSchema,
+  applyResultSchema,
   problemSchema,
   runSchema,
   taskCallSchema,
@@ -55,10 +56,37 @@ export const validatedFolderSchema = z.object({
   problems: z.array(z.object({ ...problemSchema.shape, file: z.string() })),
 })
 
+const change = z.enum(['added', 'changed', 'removed'])
+const changedOperatorSchema = z.object({
+  id: z.string(),
+  change,
+  files: z.array(z.object({ path: z.string(), change })),
+})
+export type ChangedOperator = z.output<typeof changedOperatorSchema>
+
+export const appliedFolderSchema = z.object({
+  ...applyResultSchema.shape,
+  dags: z
+    .array(
+      applyResultSchema.shape.dags.element.extend({
+        operators: z
+          .array(changedOperatorSchema)
+          .optional()
+          .describe('Those that differ from the replaced version.'),
+      }),
+    )
+    .describe('The plan, by name.'),
+})
+export type AppliedFolder = z.output<typeof appliedFolderSchema>
+
 export const compiledSchema = z.object({
   name: z.string().nullable(),
   source: z.string(),
   bundles: z.record(z.string(), z.unknown()).describe('The files of each bundle, by its id.'),
+  origins: z
+    .record(z.string(), z.unknown())
+    .describe('For each bundle, the path of each module from the document.'),
+  left_out: z.array(z.string()).describe('Warnings about files that the operators name.'),
   outline: z.string().describe('For the Python SDK of the same release.'),
 })
 

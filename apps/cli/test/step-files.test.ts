@@ -1,8 +1,9 @@
 import { encodeBundle } from '@celeriac/artifacts'
+import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { packDocument } from '../src/steps/pack-document.ts'
 import { pullDag } from '../src/steps/pull-dag.ts'
 import { problem, runCli, stubServer } from './cli-harness.ts'
@@ -32,8 +33,8 @@ async function createProject(files: Record<string, string | Buffer>): Promise<st
   return join(root, 'dag.yaml')
 }
 
-function pack(document: string) {
-  const { bundles, problems } = packDocument(source, document)
+async function pack(document: string) {
+  const { bundles, problems } = await packDocument(source, document)
   const [[id, { files = {} } = {}] = []] = bundles
   const said = problems.map(({ severity, message }) => `${severity}: ${message}`)
   return { id, files, paths: Object.keys(files).toSorted(), said }
@@ -42,13 +43,13 @@ function pack(document: string) {
 test("Spark's Python brings its files if its path is relative, and not if it names a file on the cluster", async () => {
   const document = await createProject({ 'steps/clean.py': 'import rates', 'steps/rates.py': '' })
   const onSpark = source.replace('algo_name: python', 'algo_name: spark_python')
-  const { text, bundles } = packDocument(onSpark, document)
+  const { text, bundles } = await packDocument(onSpark, document)
   const [[id, { files }] = ['', { files: {} }]] = bundles
   expect(Object.keys(files).toSorted()).toEqual(['steps/clean.py', 'steps/rates.py'])
   expect(text).toContain(`bundle: "${id}"`)
   for (const file of ['/srv/clean.py', 's3://code/clean.py']) {
     const unpacked = onSpark.replace('steps/clean.py', file)
-    expect(packDocument(unpacked, document)).toMatchObject({ text: unpacked, problems: [] })
+    expect(await packDocument(unpacked, document)).toMatchObject({ text: unpacked, problems: [] })
   }
 })
 
@@ -85,7 +86,7 @@ test('a step brings the modules that it imports and the files that it names, and
     'lookups/.DS_Store',
     'OS.py',
   ]
-  const packed = pack(
+  const packed = await pack(
     await createProject({ ...needed, ...Object.fromEntries(unneeded.map((path) => [path, ''])) }),
   )
   expect([packed.said, packed.paths]).toEqual([[], Object.keys(needed).toSorted()])
@@ -99,20 +100,20 @@ test('line ends, byte-order marks and UTF-16 do not change the hash', async () =
   const code = '# é\nimport a\n'
   const saved = [code, `\uFEFF${code.replaceAll('\n', '\r\n')}`, Buffer.from(`\uFEFF${code}`, 'utf16le')]
   for (const content of saved)
-    expect(pack(await createProject({ 'steps/clean.py': content, 'a.py': '' })).id).toBe(
+    expect((await pack(await createProject({ 'steps/clean.py': content, 'a.py': '' }))).id).toBe(
       encodeBundle({ 'a.py': '', 'steps/clean.py': code }).id,
     )
 })
 
 test('another encoding is kept if the file declares it, and refused if not', async () => {
   const declared = Buffer.from('# coding: latin-1\nopen("é.csv")\n', 'latin1')
-  expect(pack(await createProject({ 'steps/clean.py': declared, 'é.csv': '' })).files).toEqual({
+  expect((await pack(await createProject({ 'steps/clean.py': declared, 'é.csv': '' }))).files).toEqual({
     'steps/clean.py': { base64: declared.toString('base64') },
     'é.csv': '',
   })
-  expect(pack(await createProject({ 'steps/clean.py': Buffer.from('# café \n', 'latin1') })).said).toEqual([
-    expect.stringMatching(/^error: steps\/clean.py: the text is not UTF-8/),
-  ])
+  expect(
+    (await pack(await createProject({ 'steps/clean.py': Buffer.from('# café \n', 'latin1') }))).said,
+  ).toEqual([expect.stringMatching(/^error: steps\/clean.py: the text is not UTF-8/)])
 })
 
 test('secrets, hidden files, environments and links out of the project stay behind', async () => {
@@ -134,25 +135,25 @@ test('secrets, hidden files, environments and links out of the project stay behi
   }
   for (const [name, target] of Object.entries(links))
     await symlink(target, join(dirname(document), 'conf', name))
-  const { paths, said } = pack(document)
+  const { paths, said } = await pack(document)
   expect(paths).toEqual(['conf/fine.txt', 'conf/same', 'steps/clean.py'])
-  expect(said).toEqual(
+  expect(said.toSorted()).toEqual(
     [
       '1: .env is hidden',
       '2: account.json holds a private key',
       '3: conf/gone is a broken link',
-      "3: conf/out is a link that leaves the document's folder",
+      '3: conf/out is a link that leaves the project',
       '3: conf/prod.env is named like a secret',
       '3: conf/python is a virtual environment',
     ].map((text) => `warning: steps/clean.py, line ${text}, so it is not packed`),
   )
 })
 
-test('a file beyond the limit is named with the line that wants it', async () => {
+test('files beyond the limit are refused, and the largest are named', async () => {
   const document = await createProject({ 'steps/clean.py': '\nopen("big.csv")', 'big.csv': '' })
   await truncate(join(dirname(document), 'big.csv'), 33 * 1_048_576)
-  expect(pack(document).said).toEqual([
-    expect.stringMatching(/^error: steps\/clean.py, line 2: with big.csv .* 32 MiB/),
+  expect((await pack(document)).said).toEqual([
+    expect.stringMatching(/^error: .* 32 MiB .* the largest are big.csv \(33.0 MiB\), steps/),
   ])
 })
 
@@ -223,7 +224,7 @@ test("run uploads the files first, and shows the server's problems at the lines 
 
 test('a step with a bundle is sent as it is, with a warning if a local file could be mistaken for its code', async () => {
   const pinned = `${source}        bundle: ${'a'.repeat(64)}\n`
-  const packed = packDocument(pinned, await createProject({ 'steps/clean.py': '' }))
+  const packed = await packDocument(pinned, await createProject({ 'steps/clean.py': '' }))
   expect(packed).toMatchObject({ text: pinned, problems: [{ code: 'file_left_out', line: 7 }] })
 })
 
@@ -238,13 +239,13 @@ async function pull(text: string, bundles: Record<string, object>) {
 test.each([source, flow('a: {algo_name: python, params: {file: steps/clean.py}}')])(
   'pull gives back the project that was submitted',
   async (text) => {
-    const packed = packDocument(text, await createProject({ 'steps/clean.py': 'import a', 'a.py': '' }))
+    const packed = await packDocument(text, await createProject({ 'steps/clean.py': 'import a', 'a.py': '' }))
     const pulled = await pull(
       packed.text,
       Object.fromEntries([...packed.bundles].map(([id, { files }]) => [id, files])),
     )
     expect(pulled).toMatchObject({ text, notes: [] })
-    expect(packDocument(text, pulled.document).text).toBe(packed.text)
+    expect((await packDocument(text, pulled.document)).text).toBe(packed.text)
   },
 )
 
@@ -258,4 +259,62 @@ test('pull keeps the hash of a step whose files could not be packed again', asyn
     expect.stringContaining('# celeriac: include x.csv'),
     expect.stringContaining('bundle-b/'),
   ])
+})
+
+test('pull joins the parts of a file that several Python operators share', async () => {
+  const step = (id: string, more = ''): string =>
+    `${id}: {algo_name: python, params: {${more}file: s.py, function: ${id}}}`
+  const pulled = await pull(flow(`${step('a', 'bundle: a, ')}, ${step('b', 'bundle: b, ')}`), {
+    a: { 's.py': 'import os; N = 1\ndef a(): return os.sep * N\n' },
+    b: { 's.py': 'import re; N = 1\n\ndef b(): return re.I * N\n' },
+  })
+  expect(pulled).toMatchObject({ text: flow(`${step('a')}, ${step('b')}`), files: ['s.py'], notes: [] })
+  expect(await readFile(join(dirname(pulled.document), 's.py'), 'utf8')).toBe(
+    'import os\nimport re\n\n\nN = 1\n\n\ndef a(): return os.sep * N\n\n\ndef b(): return re.I * N\n',
+  )
+})
+
+const across = flow(
+  [
+    'a: {command: {connection: dbt, folder: ../dbt}}',
+    'b: {algo_name: python, params: {file: ../lib/b.py}}',
+    'c: {algo_name: python, params: {file: c.py}}',
+    'd: {algo_name: execute_sql, params: {file: ../dbt/a.sql}}',
+  ].join(', '),
+)
+
+async function createRepository(): Promise<string> {
+  const files = {
+    'dbt/a.sql': 'SELECT 7',
+    'dbt/target/a.sql': '',
+    'lib/b.py': '',
+    'dags/c.py': 'open("../é.ini")',
+  }
+  const root = dirname(await createProject({ ...files, 'é.ini': '', '.gitignore': 'target/' }))
+  execFileSync('git', ['init', '--quiet', root])
+  await symlink('a.sql', join(root, 'dbt/link.sql'))
+  await symlink(import.meta.filename, join(root, 'dbt/outside'))
+  return join(root, 'dags/dag.yaml')
+}
+
+test('operators reach any file of their project, and pull gives those back', async () => {
+  const { text, bundles } = await packDocument(across, await createRepository())
+  const stored = Object.fromEntries([...bundles].map(([id, { files }]) => [id, files]))
+  expect(Object.values(stored).map(Object.keys)).toEqual([
+    ['lib/b.py'],
+    ['__parent__/é.ini', 'c.py'],
+    ['a.sql', 'link.sql'],
+  ])
+  expect(text).toContain('SELECT 7')
+  const pulled = await pull(text, stored)
+  expect(pulled.notes).toEqual([])
+  expect((await packDocument(pulled.text, pulled.document)).text).toBe(text)
+})
+
+test('a machine without Python packs the same files', { timeout: 120_000 }, async () => {
+  const document = await createRepository()
+  const { text, problems } = await packDocument(across, document)
+  vi.stubEnv('CELERIAC_PYTHON', join(directory, 'no-python'))
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(await packDocument(across, document)).toMatchObject({ text, problems })
 })

@@ -3,7 +3,7 @@ import { type Engine, type LockWatch, type WorkerRegistry, explainView } from '@
 import { newId, type reportArtifactStore, systemClock, type Logger } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { type createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
-import type { Fleet } from '@celeriac/fleet'
+import { findMissingImports, type Fleet } from '@celeriac/fleet'
 import type { Recorder } from '@celeriac/task-history'
 import type {
   Admission,
@@ -74,6 +74,9 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
     algorithms,
     documents,
     ...createConnectionLookups(() => workers.live(), groups),
+    // A group may start workers with other packages.
+    findMissingImports: (names: readonly string[]) =>
+      findMissingImports(names, groups.length > 0 ? [] : workers.live(), changing),
     hasTeams,
     admission,
     hasTaskBroker,

@@ -3,6 +3,7 @@ import { totalmem } from 'node:os'
 import type { Topology } from '@celeriac/broker'
 import {
   checkConnectionsCommand,
+  checkImportsCommand,
   materializeCommand,
   previewCommand,
   tableQueryCommand,
@@ -23,6 +24,7 @@ import { stopNoticeMs, systemClock, type Logger, type MetricsRegistry } from '@c
 import type { TaskWorkerOptions } from '@celeriac/tasks'
 import { checkStoreAccess } from './check-store-access.ts'
 import type { WorkerConfig } from './config.ts'
+import { checkImports } from './check-imports.ts'
 import { checkConnections } from './connections/check-connections.ts'
 import { createWorkerMasker } from './connections/redaction.ts'
 import { withConnections } from './connections/with-connections.ts'
@@ -162,6 +164,7 @@ export async function operatorExecutors(
   const commands = {
     [checkConnectionsCommand]: (given: JsonObject) => checkConnections(given, connections, python),
     ...(served.includes('local') && {
+      [checkImportsCommand]: (given: JsonObject) => checkImports(given, python),
       [previewCommand]: createPreviewCommand(local, connections, clock),
       [tableQueryCommand]: createTableQueryCommand(local, clock),
       [materializeCommand]: createMaterializeCommand(local, clock),

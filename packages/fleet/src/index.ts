@@ -13,3 +13,4 @@ export { keepWorkerPauses, listWorkerPauses, pauseWorkers, resumeWorkers } from 
 export { listPartitions, listQueues, purgeQueue } from './queues.ts'
 export { reportTaskBacklog } from './task-backlog.ts'
 export { controlWorkers, listWorkers } from './workers.ts'
+export { findMissingImports } from './imports.ts'

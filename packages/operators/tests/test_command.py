@@ -1,5 +1,6 @@
 """algo_local_command, with Python as the program."""
 
+import hashlib
 import json
 import os
 import signal
@@ -53,6 +54,15 @@ def test_arguments_arrive_unchanged_and_the_environment_holds_no_secret_of_the_w
     assert (values["exit_code"], values["stdout"][:8]) == (0, '{"args":')
     assert {"TOOL_TOKEN", "CELERIAC_RUN_ID"} <= set(values["env"])
     assert not {"AWS_SECRET_ACCESS_KEY", "CELERIAC_CONNECTION_SHOP"} & set(values["env"])
+
+
+def test_a_command_with_a_folder_runs_in_a_copy_of_it(task, tmp_path):
+    stored = json.dumps({"files": {"bin/show": "#!/bin/sh\ncat a.sql", "a.sql": "stored"}}).encode()
+    bundle, given = hashlib.sha256(stored).hexdigest(), task("os.execv('bin/show', ['show'])", cwd=str(tmp_path))
+    given["params"] |= {"folder": "shop", "bundle": bundle}
+    (tmp_path / "bundles").mkdir()
+    (tmp_path / "bundles" / f"{bundle}.json").write_bytes(stored)
+    assert execute(given | {"artifact_root": tmp_path.as_uri()})["values"]["stdout"] == "stored"
 
 
 def test_a_json_array_becomes_items(task):

@@ -270,7 +270,7 @@ def test_an_import_that_only_the_hint_of_a_method_uses_travels(project):
     assert run_bundle(bundle) == {"x": [1, 5]}
 
 
-@pytest.mark.parametrize("path", ["Path(__file__).with_name('rates.csv')", "'rates.csv'"])
+@pytest.mark.parametrize("path", ["Path(__file__).with_name('RATES.CSV'.lower())", "'RATES.CSV'.lower()"])
 def test_a_data_file_that_was_not_sent_is_named_with_the_option_that_sends_it(project, path):
     files = {
         "rates.csv": "2",

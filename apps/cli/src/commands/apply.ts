@@ -16,7 +16,7 @@ import {
 } from '../project/targets.ts'
 
 export const applyCommand: AddCommands = (program, { io, end }) => {
-  withTarget(defineClientCommand(program, 'apply', { group: 'Runs', json: 'applyResult' }))
+  withTarget(defineClientCommand(program, 'apply', { group: 'Runs', json: 'appliedFolder' }))
     .description('publish all YAML and Python DAGs of a folder, or none if one has a problem')
     .examples('celeriac apply dags --dry-run', 'celeriac apply . --target production --prune --strict')
     .jsonNote('Also printed when the folder has problems (exit code 4).')

@@ -116,6 +116,8 @@ export const validateCommand: AddCommands = (program, { io, end }) => {
         name: parsed.name,
         source: text,
         bundles: Object.fromEntries([...bundles].map(([id, { files }]) => [id, files])),
+        origins: Object.fromEntries([...bundles].map(([id, { origins = {} }]) => [id, origins])),
+        left_out: problems.filter(({ code }) => code === 'file_left_out').map(({ message }) => message),
         outline: writeOutline(text, parsed, rules.algorithms),
       }
       printResult(io, flags, compiled, () => text.replaceAll('\r\n', '\n').replace(/\n$/, ''))

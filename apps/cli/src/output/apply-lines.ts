@@ -1,5 +1,6 @@
-import type { AppliedDagView, ApplyResultView } from '@celeriac/contracts/http'
+import type { AppliedDagView } from '@celeriac/contracts/http'
 import type { Io, Style } from '../io.ts'
+import type { AppliedFolder, ChangedOperator } from '../json-schemas.ts'
 import { describeReplacement } from './dag-versions.ts'
 import { legible } from './legible.ts'
 import { problemCount, problemLines } from './problem-lines.ts'
@@ -17,7 +18,7 @@ const looks: Readonly<Record<AppliedDagView['change'], readonly [sign: string, s
   }
 
 /** The problems, the plan and a summary. Unchanged DAGs are only counted. */
-export function applyLines({ valid, applied, dags, problems }: ApplyResultView, io: Io): string[] {
+export function applyLines({ valid, applied, dags, problems }: AppliedFolder, io: Io): string[] {
   const found = problemLines(problems, '', io)
   if (!valid) return [...found, `${io.paint('red', '✗ nothing was changed')}: ${problemCount(problems)}`]
   const groups = Object.entries(looks)
@@ -31,9 +32,10 @@ export function applyLines({ valid, applied, dags, problems }: ApplyResultView, 
   ]
 }
 
-function dagLines(dag: AppliedDagView, io: Io): string[] {
+function dagLines(dag: AppliedFolder['dags'][number], io: Io): string[] {
   const { name, file, change, version, replaced } = dag
   const notes = [
+    operatorLines(dag.operators ?? []),
     documentScheduleLine(dag.schedule) ?? [],
     (dag.changed_schedules ?? []).map((each) => `schedule ${each} now runs v${version}`),
     (dag.disabled_schedules ?? []).map((each) => `schedule ${each} disabled`),
@@ -47,4 +49,24 @@ function dagLines(dag: AppliedDagView, io: Io): string[] {
     io.paint(style, `${sign} ${legible(name)}`) + legible(rest),
     ...notes.map((note) => `    ${legible(note)}`),
   ]
+}
+
+const mostListed = 10
+const listSome = (names: readonly string[]): string =>
+  names.slice(0, mostListed).join(', ') +
+  (names.length > mostListed ? ` and ${names.length - mostListed} more` : '')
+
+/** Operators with the same change share a line, because one edit of a shared file reaches many. */
+function operatorLines(operators: readonly ChangedOperator[]): string[] {
+  const idsByChange = new Map<string, string[]>()
+  for (const { id, change, files } of operators) {
+    const paths = files.map((file) =>
+      file.change === 'changed' ? file.path : `${file.path} (${file.change})`,
+    )
+    const text = paths.length === 0 ? change : `${change}: ${listSome(paths)}`
+    const ids = idsByChange.get(text) ?? []
+    ids.push(id)
+    idsByChange.set(text, ids)
+  }
+  return [...idsByChange].map(([text, ids]) => `${listSome(ids)} ${text}`)
 }

@@ -4,8 +4,10 @@ import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { toFault, usageFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
+import type { AppliedFolder } from '../json-schemas.ts'
 import { legible } from '../output/legible.ts'
 import { bindDataFiles } from '../steps/data-files.ts'
+import { listChanges } from './changed-operators.ts'
 import { checkCode } from './check-code.ts'
 import { isExcluded, pathWithin } from './find-files.ts'
 import { identifyFolder, readCommit } from './git-source.ts'
@@ -30,7 +32,7 @@ export async function applyFolder(
   folder: string,
   { dryRun = false, prune = false, strict = false, force = false, syntaxCheck }: ApplyFlags,
   options: FolderOptions & { readonly client: Client; readonly io: Io },
-): Promise<ApplyResultView> {
+): Promise<AppliedFolder> {
   const { client, project, target, progress } = options
   const root = project?.root ?? resolve(folder)
   const isWhole = root === resolve(folder)
@@ -48,7 +50,8 @@ export async function applyFolder(
   const unsendable = [...unloaded, ...dags.flatMap(({ file, problems }) => inFile(file, problems))]
   const local = [...unsendable, ...(syntaxCheck ? await checkCode(dags) : [])]
   const shown = (file: string): string => join(folder, relative(folder, join(root, file)))
-  const conclude = (result: ApplyResultView): ApplyResultView => {
+  let changes: Awaited<ReturnType<typeof listChanges>> = new Map()
+  const conclude = (result: ApplyResultView): AppliedFolder => {
     const remote = result.problems.map((problem) => {
       const dag = dags[problem.document ?? -1]
       const file = dag?.file ?? problem.file ?? (problem.dag === null ? '' : `DAG ${problem.dag}`)
@@ -57,7 +60,9 @@ export async function applyFolder(
     return {
       valid: result.valid && !local.some((problem) => strict || isError(problem)),
       applied: result.applied,
-      dags: result.dags.filter(({ change }) => isWhole || change !== 'orphaned'),
+      dags: result.dags
+        .filter(({ change }) => isWhole || change !== 'orphaned')
+        .map((dag) => ({ ...dag, ...changes.get(dag.name) })),
       problems: sortProblems([...local.map((each) => ({ ...each, document: null, dag: null })), ...remote]),
     }
   }
@@ -72,11 +77,21 @@ export async function applyFolder(
     force,
   }
   progress(`checking ${dags.length} DAG${dags.length === 1 ? '' : 's'} of ${request.project} on the server`)
+  const imports = dags
+    .flatMap(({ bundles }) => [...bundles].map(([id, bundle]) => [id, bundle.imports] as const))
+    .filter(([, names]) => names.length > 0)
   const send = async (more: { dry_run: boolean; force?: boolean }): Promise<ApplyResultView> => {
     for (const [index, dag] of dags.entries())
       dags[index] = await bindDataFiles(dag, client, { plan: more.dry_run }, options.io)
     const documents = dags.map(({ text, file }) => ({ source: text, file: pathWithin(root, file) }))
-    return client.applyDags({ ...request, documents, ...more }, { timeoutMs: applyTimeoutMs })
+    const post = (extra: object): Promise<ApplyResultView> =>
+      client.applyDags({ ...request, documents, ...more, ...extra }, { timeoutMs: applyTimeoutMs })
+    if (imports.length === 0) return post({})
+    return post({ imports: Object.fromEntries(imports) }).catch((thrown: unknown) => {
+      // A server of an earlier release refuses the field.
+      if (toFault(thrown).code === 'VALIDATION_BODY_INVALID') return post({})
+      throw thrown
+    })
   }
   const plan = await send({ dry_run: true })
   const doubts = plan.valid ? findDoubtfulPruning(plan, shown, project) : []
@@ -86,6 +101,7 @@ export async function applyFolder(
     for (const { message } of [...problems, ...doubts].filter(isError))
       progress(`--force overrides: ${legible(message)}`)
   }
+  if (conclude(plan).valid) changes = await listChanges(plan.dags, dags, client)
   if (dryRun || !conclude(plan).valid) return conclude(plan)
   const changed = plan.dags.flatMap(({ change, document }) =>
     change === 'unchanged' ? [] : (dags[document ?? -1] ?? []),

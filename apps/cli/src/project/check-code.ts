@@ -70,9 +70,11 @@ export const warnOfCode = async (
 function listBundled({ file, bundles }: LoadedDag): Snippet[] {
   if (/\.py(?::[\w-]+)?$/.test(file)) return []
   return [...bundles.values()]
-    .flatMap(({ files }) => Object.entries(files))
+    .flatMap(({ files, origins = {} }) =>
+      Object.entries(origins).map(([name, path]) => [path, files[name]] as const),
+    )
     .flatMap(([path, content]): Snippet[] => {
-      if (!path.endsWith('.py') || typeof content !== 'string') return []
+      if (typeof content !== 'string') return []
       return [
         {
           language: 'python',

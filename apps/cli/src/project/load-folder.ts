@@ -6,7 +6,7 @@ import { toFault } from '../cli-fault.ts'
 import { readInput } from '../commands/read-input.ts'
 import type { Io } from '../io.ts'
 import { packCompiled, type CompiledDag } from '../steps/compile-python-dag.ts'
-import { packDocument } from '../steps/pack-document.ts'
+import { packDocuments } from '../steps/pack-document.ts'
 import { fillTarget } from './fill-variables.ts'
 import { findFiles, isDagDocument } from './find-files.ts'
 import { fileError, inFile, type FileProblem, type LoadedDag, type LoadedFiles } from './loaded-dags.ts'
@@ -32,11 +32,10 @@ export async function loadFolder(folder: string, options: FolderOptions): Promis
   const shown = (file: string): string => join(folder, relative(folder, file))
   const files = await findFiles(folder, project)
   const [dags, problems]: [LoadedDag[], FileProblem[]] = [[], []]
+  const documents: { text: string; file: string }[] = []
   for (const file of files.filter((each) => !isPython(each)).map(shown)) {
     try {
-      if (!(await isDagDocument(file))) continue
-      const packed = packDocument(await readInput(file), file, { hasUnixLines: true })
-      dags.push({ ...(target === null ? packed : fillTarget(packed, target)), file })
+      if (await isDagDocument(file)) documents.push({ text: await readInput(file), file })
     } catch (thrown) {
       const { problems: found, message } = toFault(thrown)
       problems.push(
@@ -44,6 +43,8 @@ export async function loadFolder(folder: string, options: FolderOptions): Promis
       )
     }
   }
+  for (const packed of await packDocuments(documents, { hasUnixLines: true, edition: target?.edition }))
+    dags.push({ ...(target === null ? packed : fillTarget(packed, target)), file: packed.file })
   let count = 0
   for await (const result of compileScripts(folder, files.filter(isPython), options)) {
     if ('started' in result) progress(`compiling ${shown(result.started)} (${++count} of ${result.total})`)
@@ -86,7 +87,7 @@ function warnOfCheckoutPath({ source, bundles }: CompiledDag, file: string, root
   const words = texts.flatMap((text) => (typeof text === 'string' ? text.split(/['"\n]|: /) : []))
   const roots = [root, realpathSync(root)]
   if (!words.some((word) => roots.some((each) => `${word}/`.startsWith(`${each}/`)))) return []
-  const message = `the DAG holds the path ${root}, which workers and other checkouts do not have; use __file__ inside the operator, and list the file in files=[…]`
+  const message = `the DAG holds the path ${root}, which workers and other checkouts do not have; use __file__ inside the operator`
   return [{ ...fileError(file, 'differs_in_run', message), severity: 'warning' }]
 }
 

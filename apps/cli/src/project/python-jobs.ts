@@ -1,13 +1,27 @@
+import { builtinAlgorithmsDir } from '@celeriac/runtime'
 import { spawn } from 'node:child_process'
+import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { CliFault } from '../cli-fault.ts'
-import { compilerEnvironment } from '../steps/compile-python-dag.ts'
 import type { Target } from './project-file.ts'
+
+export const findPythonSources = (): string => path.resolve(builtinAlgorithmsDir(), '../..')
+
+export function compilerEnvironment(target: Target | null): NodeJS.ProcessEnv {
+  const searched = [findPythonSources(), process.env['PYTHONPATH']].filter(Boolean)
+  return {
+    // A loop over a set would otherwise give another document each time.
+    PYTHONHASHSEED: '0',
+    ...process.env,
+    PYTHONPATH: searched.join(path.delimiter),
+    CELERIAC_TARGET: target?.name,
+  }
+}
 
 /** Runs a job of `celeriac/sdk/folder` in one interpreter, and yields its results. Throws unless the job has finished. */
 export async function* runPythonJob<Result>(
   python: string,
-  job: 'compile' | 'check',
+  job: 'compile' | 'check' | 'pack',
   request: object,
   target: Target | null = null,
 ): AsyncGenerator<Result> {

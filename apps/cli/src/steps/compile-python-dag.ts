@@ -1,6 +1,5 @@
 /** Compiles the `@dag` of a Python file on this machine. The scheduler gets only the document and its bundles. */
-import type { BundleFiles, ProblemView } from '@celeriac/contracts'
-import { builtinAlgorithmsDir } from '@celeriac/runtime'
+import type { ProblemView } from '@celeriac/contracts'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { access, mkdtemp, readFile, rm } from 'node:fs/promises'
@@ -9,14 +8,15 @@ import path from 'node:path'
 import { CliFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
 import type { Target } from '../project/project-file.ts'
-import type { PackedDocument } from './pack-document.ts'
+import { compilerEnvironment } from '../project/python-jobs.ts'
+import type { OperatorBundle, PackedDocument } from './pack-document.ts'
 
 type Compiled = { readonly error: string } | CompiledDag
 
 /** The result that `celeriac/sdk/script_files.py` writes. */
 export interface CompiledDag {
   readonly source: string
-  readonly bundles: Readonly<Record<string, { readonly operator: string; readonly files: BundleFiles }>>
+  readonly bundles: Readonly<Record<string, OperatorBundle>>
   /** For each line of the document, the line of the script. Empty if the DAG was imported from elsewhere. */
   readonly lines: readonly number[]
   readonly warnings?: readonly Pick<ProblemView, 'message' | 'line'>[]
@@ -61,17 +61,6 @@ export function packCompiled(compiled: CompiledDag): PackedDocument {
         line: compiled.lines[(problem.line ?? 1) - 1] ?? null,
         column: null,
       })),
-  }
-}
-
-export function compilerEnvironment(target: Target | null): NodeJS.ProcessEnv {
-  const searched = [path.resolve(builtinAlgorithmsDir(), '../..'), process.env['PYTHONPATH']].filter(Boolean)
-  return {
-    // A loop over a set would otherwise give another document each time.
-    PYTHONHASHSEED: '0',
-    ...process.env,
-    PYTHONPATH: searched.join(path.delimiter),
-    CELERIAC_TARGET: target?.name,
   }
 }
 

@@ -39,7 +39,7 @@ function findDataFiles({ text, file: document }: LoadedDag): DataFile[] {
         file,
         refusal:
           found === null || found.isFolder
-            ? "is no file in the document's folder or below it"
+            ? "is no file in the document's folder or its project"
             : (found.refusal ?? (option ? `needs ${option} as an option of its upload` : null)),
         toProblem: (reason: string, remedy = advice): ProblemView => ({
           code: 'unpackable_file',

@@ -1,60 +1,91 @@
-import type { BundleFiles, ProblemView } from '@celeriac/contracts'
+import type { ProblemView } from '@celeriac/contracts'
+import { defaultDagLimits, nodeAt, ProblemList, readYaml } from '@celeriac/dag'
+import { findBundlePathFaults } from '@celeriac/dag/names'
 import { dirname } from 'node:path'
 import { packSql } from './pack-sql.ts'
-import { packStep, type PackedStep } from './pack-step.ts'
 import { normalizePath, ProjectFolder } from './project-folder.ts'
-import { findScriptFiles } from './script-files.ts'
-import { applyEdits, findSteps, moveProblems, writeBeforeFile } from './written-steps.ts'
+import { describeJob, runPacker, type PackedStep } from './run-packer.ts'
+import { applyEdits, findSteps, moveProblems, writeBeforeFile, type WrittenStep } from './written-steps.ts'
+
+export type OperatorBundle = PackedStep['bundle'] & { readonly operator: string }
 
 export interface PackedDocument {
-  /** The document, with a `bundle` for each step that has a `file`, and the text of each SQL file. */
+  /** The document, with a `bundle` for each operator that has a `file` or `folder`, and the text of each SQL file. */
   readonly text: string
-  readonly bundles: ReadonlyMap<string, { readonly operator: string; readonly files: BundleFiles }>
+  readonly bundles: ReadonlyMap<string, OperatorBundle>
   readonly problems: readonly ProblemView[]
   /** Gives problems of `text` the lines of the user's file. */
   readonly relocate: (problems: readonly ProblemView[]) => readonly ProblemView[]
 }
 
-/** Each step gets a bundle of its own, so that a change to one step keeps the cached results of the others. */
-export function packDocument(
-  written: string,
-  documentFile: string,
-  { hasUnixLines = false } = {},
-): PackedDocument {
-  // With Unix line ends, a checkout on Windows has the same hash. A single file keeps the hash that it always had.
+interface PackOptions {
+  /** With Unix line ends, a checkout on Windows has the same hash. A single file keeps the hash that it always had. */
+  readonly hasUnixLines?: boolean
+  /** The project's edition. */
+  readonly edition?: number | null | undefined
+}
+
+export async function packDocument(
+  text: string,
+  file: string,
+  options: PackOptions = {},
+): Promise<PackedDocument> {
+  const { jobs, finish } = prepare(text, file, options)
+  return finish(await runPacker(jobs))
+}
+
+/** Starts the packer once for all documents. */
+export async function packDocuments(
+  documents: readonly { readonly text: string; readonly file: string }[],
+  options: PackOptions,
+): Promise<(PackedDocument & { readonly file: string })[]> {
+  const prepared = documents.map(({ text, file }) => ({ ...prepare(text, file, options), file }))
+  const results = await runPacker(prepared.flatMap(({ jobs }) => jobs))
+  return prepared.map(({ jobs, finish, file }) => ({ ...finish(results.splice(0, jobs.length)), file }))
+}
+
+function prepare(written: string, documentFile: string, { hasUnixLines = false, edition }: PackOptions) {
   const normalize = (text: string): string => (hasUnixLines ? text.replaceAll(/\r\n?/g, '\n') : text)
-  const source = normalize(written)
-  const project = new ProjectFolder(dirname(documentFile))
-  const packedByFile = new Map<string, PackedStep>()
-  const bundles = new Map<string, { operator: string; files: BundleFiles }>()
+  const [source, home] = [normalize(written), dirname(documentFile)]
+  const project = new ProjectFolder(home)
   const { problems, edits } = packSql(source, project, normalize)
-  for (const step of findSteps(source)) {
-    // The validation explains that a reference cannot choose the file.
-    if (step.file === null || step.file.includes('${{')) continue
-    const file = normalizePath(step.file)
-    const report = (severity: ProblemView['severity'], message: string): void => {
-      const code = severity === 'error' ? 'unpackable_file' : 'file_left_out'
-      problems.push({ code, severity, message, suggestion: null, ...step.fileAt })
-    }
-    if (step.bundle !== null) {
-      if (project.find(file) !== null)
-        report(
-          'warning',
-          `the step runs its stored bundle, not the local ${file}; remove bundle to upload the file`,
-        )
-      continue
-    }
-    const script = findScriptFiles(step.params.value)
-    const key = JSON.stringify([file, script])
-    const packed = packedByFile.get(key) ?? packStep(file, project, script)
-    packedByFile.set(key, packed)
-    for (const message of packed.errors) report('error', message)
-    for (const message of packed.warnings) report('warning', message)
-    if (packed.bundle === null) continue
-    const { id, files } = packed.bundle
-    if (!bundles.has(id)) bundles.set(id, { operator: step.id, files })
-    edits.push(...writeBeforeFile(source, step, file, 'bundle', id))
+  const report = (step: WrittenStep, severity: ProblemView['severity'], message: string): void => {
+    const code = severity === 'error' ? 'unpackable_file' : 'file_left_out'
+    problems.push({ code, severity, message, suggestion: null, ...step.fileAt })
   }
-  const text = applyEdits(source, edits)
-  return { text, bundles, problems, relocate: (found) => moveProblems(found, source, edits) }
+  // The validation explains that a reference cannot choose the file.
+  const named = findSteps(source).filter(({ file }) => file !== null && !file.includes('${{'))
+  for (const step of named) {
+    const file = normalizePath(step.file ?? '')
+    if (step.bundle !== null && (file === '.' || project.find(file) !== null))
+      report(
+        step,
+        'warning',
+        `the step runs its stored bundle, not the local ${file}; remove bundle to upload the ${step.fileKey}`,
+      )
+  }
+  const steps = named.filter(({ bundle }) => bundle === null)
+  const hasEdition = edition != null || (steps.length > 0 && namesEdition(source))
+  const finish = (results: readonly PackedStep[]): PackedDocument => {
+    const bundles = new Map<string, OperatorBundle>()
+    for (const [index, { id, path, notes, bundle }] of results.entries()) {
+      const step = steps[index]
+      if (step === undefined) continue
+      for (const note of notes) report(step, note.is_error ? 'error' : 'warning', note.message)
+      if (id === '') continue
+      edits.push(...writeBeforeFile(source, step, path, 'bundle', id))
+      if (bundles.has(id)) continue
+      bundles.set(id, { ...bundle, operator: step.id })
+      for (const fault of findBundlePathFaults(Object.keys(bundle.files)))
+        report(step, 'error', `the path ${fault.path} ${fault.message}`)
+    }
+    const text = applyEdits(source, edits)
+    return { text, bundles, problems, relocate: (found) => moveProblems(found, source, edits) }
+  }
+  return { jobs: steps.map((step) => describeJob(step, home, hasEdition)), finish }
+}
+
+function namesEdition(text: string): boolean {
+  const root = readYaml(text, defaultDagLimits, new ProblemList(text, defaultDagLimits.problems)) ?? undefined
+  return (nodeAt(root, 'edition') ?? nodeAt(root, 'dag', 'edition'))?.value != null
 }

@@ -40,7 +40,7 @@ function readSql(file: string, project: ProjectFolder): { text: string } | { fau
   if (file.includes('${{'))
     return { fault: 'holds a reference, but the file is read when the DAG is published' }
   const entry = project.find(file)
-  if (entry === null || entry.isFolder) return { fault: "is no file in the document's folder or below it" }
+  if (entry === null || entry.isFolder) return { fault: "is no file in the document's folder or its project" }
   if (entry.refusal !== null) return { fault: entry.refusal }
   const limit = defaultDagLimits.paramsCharacters
   if (entry.bytes > 4 * limit) return { fault: `has more than ${limit} characters; load data with write_sql` }

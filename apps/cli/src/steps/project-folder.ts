@@ -1,9 +1,10 @@
-/** The folder of a document, and the rules for which of its files may leave this machine. */
+/** Finds the SQL and data files that a document names by their path. Bundles are the work of the packer. */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
-import { isAbsolute, join, posix, relative, sep } from 'node:path'
+import { dirname, isAbsolute, join, posix, relative, sep } from 'node:path'
+import { projectFileName } from '../project/targets.ts'
 
 export interface Entry {
-  /** Relative to the project, with / between folders. */
+  /** Relative to the document, with / between folders. */
   readonly path: string
   readonly location: string
   readonly isFolder: boolean
@@ -18,21 +19,28 @@ const generatedName = /^(?:__pycache__|node_modules|site-packages)$/
 
 export class ProjectFolder {
   readonly #root: string
+  readonly #prefix: string
   readonly #listings = new Map<string, ReadonlyMap<string, string>>()
 
-  constructor(root: string) {
-    this.#root = realpathSync(root)
-  }
-
-  /** The names in a folder of the project, sorted. */
-  list(folder: string): string[] {
-    return [...this.#listing(join(this.#root, folder)).keys()].toSorted()
+  constructor(documentFolder: string) {
+    const home = realpathSync(documentFolder)
+    const isTop = (folder: string): boolean =>
+      [projectFileName, '.git'].some((name) => existsSync(join(folder, name)))
+    let top = home
+    while (!isTop(top) && dirname(top) !== top) top = dirname(top)
+    this.#root = isTop(top) ? top : home
+    this.#prefix = relative(this.#root, home)
   }
 
   /** Matches case exactly, as workers do, so that every system packs the same files. */
   find(path: string): Entry | null {
-    let location = this.#root
+    const home = join(this.#root, this.#prefix)
+    let location = home
     for (const part of path.split('/')) {
+      if (part === '..' && location !== this.#root) {
+        location = dirname(location)
+        continue
+      }
       const name = this.#listing(location).get(part.normalize('NFC'))
       if (name === undefined) return null
       location = join(location, name)
@@ -40,22 +48,26 @@ export class ProjectFolder {
     const entry = { path, location, isFolder: false, bytes: 0 }
     if (!existsSync(location)) return { ...entry, refusal: 'is a broken link' }
     const stats = statSync(location)
-    const target = relative(this.#root, realpathSync(location)).split(sep)
+    const real = realpathSync(location)
+    const target = relative(this.#root, real).split(sep)
     const isOutside = target[0] === '..' || isAbsolute(target.join(sep))
     const refusal =
       this.#refuseByName(path.split('/')) ??
-      (isOutside ? "is a link that leaves the document's folder" : this.#refuseByName(target)) ??
+      (isOutside
+        ? 'is a link that leaves the project'
+        : this.#refuseByName(relative(home, real).split(sep))) ??
       (stats.isFile() || stats.isDirectory() ? null : 'is not a regular file')
     return { ...entry, isFolder: stats.isDirectory(), bytes: stats.size, refusal }
   }
 
   #refuseByName(parts: readonly string[]): string | null {
     for (const [index, name] of parts.entries()) {
+      if (name === '..') continue
       const subject = index === parts.length - 1 ? 'is' : `is in ${name}, which is`
       if (name.startsWith('.')) return `${subject} hidden`
       if (secretName.test(name)) return `${subject} named like a secret`
       if (generatedName.test(name)) return `${subject} generated`
-      const inside = this.#listing(join(this.#root, ...parts.slice(0, index + 1)))
+      const inside = this.#listing(join(this.#root, this.#prefix, ...parts.slice(0, index + 1)))
       if (name !== '' && (inside.has('pyvenv.cfg') || inside.has('conda-meta')))
         return `${subject} a virtual environment`
     }

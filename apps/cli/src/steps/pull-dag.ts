@@ -1,15 +1,14 @@
-/** Writes a registered DAG and the files of its Python steps into a folder, ready to be edited and submitted again. */
+/** Writes a registered DAG and the files of its operators into a folder, ready to be edited and submitted again. */
 import { bundleBytes } from '@celeriac/artifacts'
 import type { Client } from '@celeriac/client'
-import type { DagView } from '@celeriac/contracts'
+import type { BundleFiles, DagView } from '@celeriac/contracts'
 import { bundlePathFault, findBundlePathFaults } from '@celeriac/dag/names'
 import { existsSync, readdirSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { usageFault } from '../cli-fault.ts'
 import { writeNewFile } from '../commands/new-file.ts'
-import { packStep } from './pack-step.ts'
-import { ProjectFolder } from './project-folder.ts'
-import { applyEdits, findSteps, unpinBundle, type TextEdit } from './written-steps.ts'
+import { describeJob, mergeExcerpts, runPacker } from './run-packer.ts'
+import { applyEdits, findSteps, unpinBundle, type TextEdit, type WrittenStep } from './written-steps.ts'
 
 export interface PulledDag {
   readonly document: string
@@ -29,13 +28,24 @@ export async function pullDag(dag: DagView, folder: string, client: Client): Pro
   const written = new Map([[documentName, Buffer.from(source) as Buffer]])
   const bundles = new Map<string, { readonly paths: readonly string[]; readonly prefix: string }>()
   const notes = dag.secrets_hidden === true ? [`the document ${secretsHidden}`] : []
+  const stored = new Map<string, BundleFiles>()
   for (const { bundle: id } of steps) {
-    if (id === null || bundles.has(id)) continue
+    if (id === null || stored.has(id)) continue
     const { files, secrets_hidden: isHidden } = await client.getBundle(id)
     if (isHidden === true) notes.push(`the code ${secretsHidden}`)
+    stored.set(id, files)
+  }
+  await joinSharedFiles(steps, stored)
+  for (const step of steps) {
+    const [id, files] = [step.bundle ?? '', stored.get(step.bundle ?? '')]
+    if (files === undefined || bundles.has(id)) continue
+    // The packer looks for `..` under this name, so nothing is written outside the folder.
+    const base =
+      step.fileKey === 'folder' ? (step.file ?? '').replaceAll(/(?<![^/])\.\.(?![^/])/g, '__parent__') : null
     // A hidden file such as .git/config or .envrc would act on this machine without being run.
-    const safe = Object.entries(files).flatMap(([path, content]) => {
-      if (bundlePathFault(path) === null && !/(?:^|\/)\./.test(path))
+    const safe = Object.entries(files).flatMap(([name, content]) => {
+      const path = base === null ? name : posix.join(base, name)
+      if (bundlePathFault(path) === null && !/(?:^|\/)\.(?!dbtignore$)/.test(path))
         return [[path, bundleBytes(content)] as const]
       notes.push(`${path} is hidden, so it was not written`)
       return []
@@ -52,12 +62,15 @@ export async function pullDag(dag: DagView, folder: string, client: Client): Pro
 
   // A step loses its hash only if packing the folder finds all of its files again.
   const edits: TextEdit[] = []
+  const packable = steps.filter(
+    ({ file, bundle }) => file !== null && bundles.get(bundle ?? '')?.prefix === '',
+  )
+  const packed = await runPacker(packable.map((step) => describeJob(step, folder, false)))
   for (const step of steps) {
     const bundle = bundles.get(step.bundle ?? '')
     if (bundle === undefined) continue
     const { paths, prefix } = bundle
-    const isPackable = prefix === '' && step.file !== null && written.size > 0
-    const found = isPackable ? (packStep(step.file, new ProjectFolder(folder)).bundle?.files ?? {}) : {}
+    const found = packed[packable.indexOf(step)]?.bundle.files ?? {}
     const missed = paths.find((path) => !Object.hasOwn(found, path))
     const edit = missed === undefined ? unpinBundle(source, step) : null
     if (edit !== null) edits.push(edit)
@@ -71,9 +84,29 @@ export async function pullDag(dag: DagView, folder: string, client: Client): Pro
   return { document, files: [...written.keys()].map((path) => join(folder, path)), notes }
 }
 
+/** The SDK sends each operator only its part of a file. The parts are put together again, so that there is one copy to edit. */
+async function joinSharedFiles(
+  steps: readonly WrittenStep[],
+  stored: Map<string, BundleFiles>,
+): Promise<void> {
+  const excerptsByFile = new Map<string, Map<string, string>>()
+  for (const { file, bundle, params } of steps) {
+    if (file === null || bundle === null || params.value['function'] == null) continue
+    const text = stored.get(bundle)?.[file]
+    if (typeof text === 'string')
+      excerptsByFile.set(file, (excerptsByFile.get(file) ?? new Map<string, string>()).set(bundle, text))
+  }
+  for (const [file, excerpts] of excerptsByFile) {
+    const texts = [...new Set(excerpts.values())]
+    const merged = texts.length > 1 ? await mergeExcerpts(texts) : null
+    if (merged !== null)
+      for (const id of excerpts.keys()) stored.set(id, { ...stored.get(id), [file]: merged })
+  }
+}
+
 function explainPin(prefix: string, file: string | null, missed: string | undefined): string {
   if (prefix !== '') return `its files differ from another step's of the same name, and are in ${prefix}`
   if (file === null) return 'move its code to a file, and replace code and bundle with file'
   if (missed === undefined) return 'remove bundle from the document'
-  return `add "# celeriac: include ${missed}" to ${file}, and remove bundle from the document`
+  return `add "# celeriac: include ${missed.replaceAll('__parent__/', '../')}" to ${file}, and remove bundle from the document`
 }

@@ -9,9 +9,9 @@ import type { Target } from '../project/project-file.ts'
 import { findTarget, isFolder, type TargetFlags } from '../project/targets.ts'
 import type { PackedDocument } from './pack-document.ts'
 
-/** Packs the files that a document's Python and SQL operators name. Other documents do not pay for loading the parser. */
+/** Packs the files that a document's operators name. Other documents do not pay for loading the parser. */
 export async function packSteps(text: string, file: string): Promise<PackedDocument> {
-  if (!/python|(execute|check)_sql/.test(text))
+  if (!/python|folder|(execute|check)_sql/.test(text))
     return { text, bundles: new Map(), problems: [], relocate: (found) => found }
   const { packDocument } = await import('./pack-document.ts')
   return packDocument(text, file)
@@ -30,7 +30,10 @@ async function packFile(file: string, target: Target | null, io: Io): Promise<Pa
     return (await import('./compile-python-dag.ts')).compilePythonDag(file, target, io)
   const text = await readInput(file)
   if (target === null) return packSteps(text, file)
-  return (await import('./pack-document.ts')).packDocument(text, file, { hasUnixLines: true })
+  return (await import('./pack-document.ts')).packDocument(text, file, {
+    hasUnixLines: true,
+    edition: target.edition,
+  })
 }
 
 export interface Submission {

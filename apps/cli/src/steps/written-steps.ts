@@ -15,6 +15,8 @@ export interface WrittenStep {
   readonly id: string
   readonly algoName: string | null
   readonly params: YamlMapping
+  /** The parameter that holds `file`. */
+  readonly fileKey: string
   readonly file: string | null
   readonly bundle: string | null
   readonly fileAt: ReturnType<ProblemList['locate']>
@@ -31,11 +33,15 @@ const below = (node: YamlNode | null | undefined, key: string): YamlNode | undef
 const textOf = (node: YamlNode | undefined): string | null =>
   typeof node?.value === 'string' ? node.value : null
 
-/** The Python steps. An absolute path or a URI names a file on the cluster. */
-export const findSteps = (text: string): WrittenStep[] =>
-  findOperators(text).filter(
+/** The operators with a bundle: Python steps, and commands with a folder. An absolute path or a URI names a file on the cluster. */
+export const findSteps = (text: string): WrittenStep[] => [
+  ...findOperators(text).filter(
     ({ algoName, file }) => isPythonStep(algoName) || (isSparkPython(algoName) && !/^\/|:/.test(file ?? '')),
-  )
+  ),
+  ...(text.includes('folder') ? findOperators(text, 'folder') : []).filter(({ algoName }) =>
+    /^(?:algo_local_)?command$/.test(algoName ?? ''),
+  ),
+]
 
 /** A text that is not YAML has no operators. The validation says what is wrong with it. */
 export function findOperators(text: string, fileKey = 'file'): WrittenStep[] {
@@ -45,12 +51,14 @@ export function findOperators(text: string, fileKey = 'file'): WrittenStep[] {
   if (root === null || details?.kind !== 'mapping') return []
   problems.locateIn(root)
   return [...details.entries].flatMap(([id, { node }]) => {
-    const params = below(node, 'params')
-    const [algoName, file] = [textOf(below(node, 'algo_name')), textOf(below(params, fileKey))]
+    const holder = below(node, 'command')?.kind === 'mapping' ? 'command' : 'params'
+    const params = below(node, holder)
+    const algoName = holder === 'command' ? holder : textOf(below(node, 'algo_name'))
+    const file = textOf(below(params, fileKey))
     if ((file === null && !isPythonStep(algoName) && !isSparkPython(algoName)) || params?.kind !== 'mapping')
       return []
-    const fileAt = problems.locate(['dag', 'operator_details', id, 'params', fileKey])
-    return [{ id, algoName, params, file, bundle: textOf(below(params, 'bundle')), fileAt }]
+    const fileAt = problems.locate(['dag', 'operator_details', id, holder, fileKey])
+    return [{ id, algoName, params, fileKey, file, bundle: textOf(below(params, 'bundle')), fileAt }]
   })
 }
 
@@ -73,7 +81,7 @@ export function writeBeforeFile(
   key: string,
   value: string,
 ): TextEdit[] {
-  const found = findWritten(step.params, 'file')
+  const found = findWritten(step.params, step.fileKey)
   if (found === undefined) return []
   const { keyStart, node } = found.entry
   const pair = `${text[keyStart] === '"' ? `"${key}"` : key}: ${JSON.stringify(value)}`
@@ -89,10 +97,10 @@ export function writeBeforeFile(
 }
 
 /** Removes `bundle`. Returns null if other steps may share it through an anchor of its own or a merge. */
-export function unpinBundle(text: string, { params }: WrittenStep): TextEdit | null {
+export function unpinBundle(text: string, { params, fileKey }: WrittenStep): TextEdit | null {
   const found = findWritten(params, 'bundle')
   if (found === undefined || found.entry.node.outer < found.entry.node.start) return null
-  if (found.holder.written !== findWritten(params, 'file')?.holder.written) return null
+  if (found.holder.written !== findWritten(params, fileKey)?.holder.written) return null
   const [start, { end }] = [found.entry.keyStart, found.entry.node]
   const after = (found.holder.isFlow ? /^\s*,\s*/ : /^[^\n]*\n?/).exec(text.slice(end))?.[0]
   if (after === undefined) return { start: text.lastIndexOf(',', start), end, text: '' }

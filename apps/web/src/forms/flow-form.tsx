@@ -27,7 +27,19 @@ const connectionKinds: Partial<Readonly<Record<FlowKind, readonly string[]>>> = 
 }
 
 /** These must be known when the document is registered, so they take no references. */
-const fixedFields = new Set(['for', 'every', 'timezone', 'role', 'notify', 'dag', 'output'])
+const fixedFields = new Set([
+  'for',
+  'every',
+  'timezone',
+  'role',
+  'notify',
+  'dag',
+  'output',
+  'folder',
+  'bundle',
+])
+/** Only the command line and the SDK can pack a folder, so these show only for a command that has one. */
+const packedFields = new Set(['folder', 'bundle'])
 
 /** The form of a wait, a child run, a command or an HTTP call. Any name can be typed, since it may be set up later. */
 export function FlowForm({ flow, manifest, params, faults, onChange }: FlowFormProps) {
@@ -56,9 +68,14 @@ export function FlowForm({ flow, manifest, params, faults, onChange }: FlowFormP
     notify: (input) => <TargetsInput {...input} />,
   }
 
+  const isPacked = (params['folder'] ?? params['bundle']) != null
+  const fields = Object.entries(manifest.params.properties).filter(
+    ([name]) => isPacked || !packedFields.has(name),
+  )
+
   return (
     <div className={styles['form']}>
-      {Object.entries(manifest.params.properties).map(([name, spec]) => (
+      {fields.map(([name, spec]) => (
         <ReferenceChoicesContext key={name} value={fixedFields.has(name) ? null : references}>
           <ParamField
             name={name}

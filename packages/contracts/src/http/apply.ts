@@ -11,6 +11,12 @@ export const applyBodySchema = named(
     target: textSchema(200).optional().describe('The target whose variables the documents have.'),
     commit: textSchema(100).optional(),
     documents: z.array(z.strictObject({ source: z.string(), file: textSchema(1_000) })).max(5_000),
+    imports: z
+      .record(z.string().max(64), z.array(textSchema(200)).max(1_000))
+      .optional()
+      .describe(
+        'For each bundle, the packages that its code imports. The workers are asked whether they have them.',
+      ),
     dry_run: z.boolean().default(false).describe('Check and plan, but change nothing.'),
     prune: z
       .boolean()

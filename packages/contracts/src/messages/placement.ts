@@ -73,6 +73,11 @@ export const connectionCheckMarginS = 10
 export const connectionCheckReplySchema = z.array(z.object({ name, ok: z.boolean(), message: z.string() }))
 export type ConnectionCheckReply = z.output<typeof connectionCheckReplySchema>
 
+/** @internal The control command that asks a worker which of these Python packages it lacks. */
+export const checkImportsCommand = 'celeriac_check_imports'
+/** @internal The request, and also the reply. */
+export const importCheckSchema = z.object({ names: z.array(z.string().max(200)).max(1_000) })
+
 /** The control command that keeps a worker off the shared queues of operators for `for_ms`. Zero ends that. */
 export const setAsideCommand = 'celeriac_set_aside'
 /** Names the workers that should leave a retry in the shared queue to others. */

@@ -334,6 +334,7 @@ export const writtenInFull = {
       { names: ['shop'], teams: ['risk'], timeout_s: 5 },
       [{ name: 'shop', ok: true, message: 'm' }],
     ),
+    ...command('import check', contracts.checkImportsCommand, { names: ['a', 'b'] }, { names: ['b'] }),
     ...command(
       'preview',
       contracts.previewCommand,

@@ -68,6 +68,9 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'connection check reply': replyOf(contracts.connectionCheckReplySchema),
   'preview request': requestOf(contracts.previewRequestSchema),
   'preview reply': replyOf(contracts.previewReplySchema),
+  // No release has recorded these yet.
+  'import check request': requestOf(contracts.importCheckSchema),
+  'import check reply': replyOf(contracts.importCheckSchema),
   // These were first recorded for 85b453b2.
   'table query request': requestOf(contracts.tableQueryRequestSchema),
   'table query reply': replyOf(contracts.tableQueryReplySchema),

@@ -1,7 +1,7 @@
 import { isConnectionName, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { ErrorObject } from 'ajv/dist/2020.js'
-import { addStepViolations } from '../steps/check-step.ts'
-import { submitsCode } from '../steps/python-step.ts'
+import { addStepViolations, checkCommandFolder } from '../steps/check-step.ts'
+import { commandAlgorithm, submitsCode } from '../steps/python-step.ts'
 import { notAConnectionName } from '../steps/step-connections.ts'
 import type { AlgorithmManifest } from './manifest.ts'
 import { type ParamViolation, violationsOf } from './param-violations.ts'
@@ -44,7 +44,12 @@ export function createParamsValidator(
     const found = isValid
       ? connections.flatMap((name) => checkConnectionName(name, params[name]))
       : violationsOf(validate.errors ?? [], given)
-    const violations = submitsCode(manifest.algo_name, given) ? addStepViolations(given, found) : found
+    const violations =
+      manifest.algo_name === commandAlgorithm
+        ? [...found, ...checkCommandFolder(given)]
+        : submitsCode(manifest.algo_name, given)
+          ? addStepViolations(given, found)
+          : found
     if (!isValid || violations.length > 0) return { violations, params: {} }
     for (const flag of flags) delete params[flag]
     // Workers of the previous release refuse a parameter that they do not know.

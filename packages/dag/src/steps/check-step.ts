@@ -69,6 +69,13 @@ function* checkSource(step: JsonObject): Generator<ParamViolation> {
     )
 }
 
+export function checkCommandFolder(params: JsonObject): ParamViolation[] {
+  if (params['bundle'] != null || params['folder'] == null) return []
+  const message =
+    'folder needs a bundle that holds it; submit the document with celeriac apply or celeriac run, which pack it'
+  return [violation('value', ['folder'], message)]
+}
+
 function* checkPorts(step: JsonObject, side: 'inputs' | 'outputs'): Generator<ParamViolation> {
   const names = new Set<string>()
   for (const [index, port] of listOrNull(step[side])?.entries() ?? []) {

@@ -16,10 +16,13 @@ const sparkPythonAlgorithm = 'algo_dc_python'
 export const isSparkPython = (algoName: string | null): boolean =>
   algoName === 'spark_python' || algoName === sparkPythonAlgorithm
 
-/** Whether an operator falls under the rules for submitted code. Without a bundle, only the workers' settings govern Spark's Python. */
+export const commandAlgorithm = 'algo_local_command'
+
+/** Whether an operator falls under the rules for submitted code. Without a bundle, only the workers' settings govern Spark's Python and commands. */
 export const submitsCode = (algoName: string | undefined, params: JsonObject): boolean =>
   algoName === pythonStepAlgorithm ||
-  (algoName === sparkPythonAlgorithm && (params['bundle'] ?? null) !== null)
+  ((algoName === sparkPythonAlgorithm || algoName === commandAlgorithm) &&
+    (params['bundle'] ?? null) !== null)
 
 /** These parameters decide which code runs. Changing one of them submits code. */
 export const codeParams = ['code', 'file', 'bundle', 'function', 'requirements'] as const
@@ -64,6 +67,8 @@ export const listStepCode = ({ operators }: Pick<DagPlan, 'operators'>): Readonl
           ...codeParams.map((name) => params[name] ?? null),
           describeGrant(params),
           ...describeInvocation(params),
+          // The files of a command get the secrets of its connection.
+          params['connection'] ?? null,
         ]),
       ]),
   )

@@ -64,6 +64,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'priority_too_late',
   'approval_bypassed',
   'unknown_connection',
+  'unknown_import',
   'failing_schedule',
   'recreated_schedule',
   'relative_path',

@@ -2,9 +2,10 @@
 import { readBundle } from '@celeriac/artifacts'
 import type { ApplyBody, ApplyProblemView, ProblemView } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
-import type { BundleUse } from '@celeriac/dag'
+import { isPythonStep, type BundleUse } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { toWarning } from '../schedules/schedule-warnings.ts'
 import { bindDatasets, listWrittenNames } from './bind-datasets.ts'
 import { nameByHash } from './check-document.ts'
 import { readDocument, type ReadDocument, type RegistrationDeps } from './register-document.ts'
@@ -53,7 +54,31 @@ export async function readProject(
       documents.delete(read.name)
       problems.push(...placeProblems(read, toProblems(error)))
     }
+  problems.push(...(await checkImports([...documents.values()], request.imports ?? {}, deps)))
   return { documents: [...documents.values()].toSorted(byName), problems }
+}
+
+/** Only warns, as for connections. An operator with requirements has packages that no worker knows yet. */
+async function checkImports(
+  documents: readonly ProjectDocument[],
+  imports: NonNullable<ApplyBody['imports']>,
+  deps: RegistrationDeps,
+): Promise<ApplyProblemView[]> {
+  const uses = documents.flatMap((document) =>
+    document.plan.operators.flatMap(({ id, algoName, executor, params: { bundle, requirements } }) => {
+      const hasOwn = Array.isArray(requirements) && requirements.length > 0
+      const isChecked =
+        isPythonStep(algoName) && executor === 'local' && !hasOwn && typeof bundle === 'string'
+      return isChecked ? (imports[bundle] ?? []).map((name) => ({ document, id, name })) : []
+    }),
+  )
+  const missing = new Set(await deps.findMissingImports?.([...new Set(uses.map(({ name }) => name))]))
+  return uses
+    .filter(({ name }) => missing.has(name))
+    .flatMap(({ document, id, name }) => {
+      const message = `${id} imports ${name}, which no worker has; add its package to requirements, or install it on the workers`
+      return placeProblems(document, [toWarning('unknown_import', message, `dag.operator_details.${id}`)])
+    })
 }
 
 /** The client uploads no bundles for a dry run, so only those from earlier can be checked. */

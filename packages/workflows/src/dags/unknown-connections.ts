@@ -7,6 +7,8 @@ export interface ConnectionDeps {
   /** The connections of the live workers. */
   readonly connectionNames?: () => readonly string[]
   readonly hasLiveWorkers?: () => boolean
+  /** Those of the Python packages that no worker has. */
+  readonly findMissingImports?: (names: readonly string[]) => Promise<readonly string[]>
 }
 
 /** The first place at which a document names a connection. */

@@ -3,7 +3,7 @@ import { isMapping, type JsonObject } from '@celeriac/core'
 import { namesLike } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import { suggestAlgorithm } from '../../manifest/suggest-algorithm.ts'
-import { manifestForOperator, pythonStepAlgorithm } from '../../steps/python-step.ts'
+import { commandAlgorithm, manifestForOperator, pythonStepAlgorithm } from '../../steps/python-step.ts'
 import { findReferenceFault } from '../../steps/step-connections.ts'
 import { withSchemaDefaults } from '../../steps/step-schema.ts'
 import { show, typeNameOf } from '../../values/show-value.ts'
@@ -109,6 +109,13 @@ function applyAlgorithm(
     templatesIn(source, site)?.map((template) =>
       canonicalTemplate(template, manifest, written, algorithms),
     ) ?? null
+  if (manifest.algo_name === commandAlgorithm && (written['folder'] ?? written['bundle']) != null)
+    // The folder is code, and anyone who may start a run chooses its values.
+    for (const key of ['connection', 'folder', 'bundle'])
+      if (templates?.some(({ path }) => path[1] === key) === true) {
+        const message = `a command with a folder cannot have \${{ … }} in ${key}; write its value, or pass the reference in args`
+        site.problems.add({ code: 'invalid_value', message, path: locate([key]) })
+      }
   const plain = validatorOf(manifest)
   const validator = templates === null || scope === null ? plain : templateValidator(plain, templates, scope)
   const params = checkParams(written, { name, manifest, validator, algorithms }, locate, site.problems)

@@ -60,6 +60,7 @@ export const problemCodes = {
   ),
   unknown_pool: warning('The document names a pool that is not defined, so no limit applies to it.'),
   unknown_connection: warning('No live worker has the connection, so the operator will wait for one.'),
+  unknown_import: warning('No live worker has a package that a Python operator imports.'),
   stored_secret: warning('The document or a file of its code seems to hold a secret. Viewers do not get it.'),
   failing_schedule: warning(
     'A schedule of the DAG cannot start this version, for lack of a data set or a value.',

@@ -9,6 +9,7 @@ import os
 import shlex
 import signal
 import sys
+from pathlib import Path
 from typing import Any
 
 from ..connections import Connection, find_connection
@@ -18,6 +19,7 @@ from ..data.finished_work import record_finished_work
 from ..data.foreign_values import format_value, offer_values, parse_json
 from ..errors import InvalidParams, OperatorError
 from ..runtime.compat import scratch_directory
+from ..steps.source import Files, read_bundle, unpack
 from ..values import UNSTORABLE
 
 TAIL_LINES = 10
@@ -72,6 +74,14 @@ def read_args(ctx: Context) -> list[str]:
     return args
 
 
+def copy_folder(files: Files, folder: Path) -> None:
+    """A bundle keeps no file modes, so a script is recognized by its first line."""
+    unpack(files, folder)
+    for name, content in files.items():
+        if isinstance(content, str) and content.startswith("#!"):
+            (folder / name).chmod(0o700)
+
+
 def execute(ctx: Context, connection: Connection, arguments: list[str], output: Output) -> int:
     env = build_environment(connection) | {
         "CELERIAC_RUN_ID": ctx.run_id,
@@ -80,10 +90,12 @@ def execute(ctx: Context, connection: Connection, arguments: list[str], output: 
     }
     scratch = os.environ.get("CELERIAC_SCRATCH_DIR")
     with scratch_directory("celeriac-command-", scratch) as empty:
+        cwd = connection.cwd or empty
+        if (bundle := ctx.params.get("bundle")) is not None:
+            cwd = empty
+            copy_folder(read_bundle(ctx.artifact_root, bundle), Path(cwd))
         try:
-            return run_program(
-                arguments, connection.cwd or empty, env, output.add, connection.stop_signal, connection.stop_grace_s
-            )
+            return run_program(arguments, cwd, env, output.add, connection.stop_signal, connection.stop_grace_s)
         except OSError as problem:
             if problem.errno == errno.E2BIG:
                 raise ctx.invalid("args", "are too long for this system; pass the path of a file instead") from None

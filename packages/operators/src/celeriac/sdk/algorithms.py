@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import inspect
 import keyword
+import os
 import traceback
 from collections.abc import Callable
 from pathlib import Path
@@ -48,8 +49,16 @@ class Algorithm:
                 params[bare if keyword.iskeyword(bare) else key] = to_json(value, f"the parameter {key} of {name}")
         if self._file_of and params.get("file") is not None and params.get(self._file_of) is None:
             params[self._file_of] = _read_beside(traceback.extract_stack(limit=2)[0].filename, str(params["file"]))
+        folder = None
+        if name.removeprefix("algo_local_") == "command" and params.get("folder") and not params.get("bundle"):
+            caller = Path(traceback.extract_stack(limit=2)[0].filename)
+            beside = caller.parent if caller.is_file() else Path.cwd()
+            if Path(params["folder"]).is_absolute():  # The path of a checkout must not change the DAG's hash.
+                params["folder"] = Path(os.path.relpath(Path(params["folder"]).resolve(), beside.resolve())).as_posix()
+            folder = graph.compilation.pack_folder(beside, params["folder"])
+            params["bundle"] = folder.id
         details = {"algo_name": name, **({"params": params} if params else {})}
-        node = Node(details, self._inputs, self._outputs, returns=self._returns)
+        node = Node(details, self._inputs, self._outputs, returns=self._returns, folder=folder)
         return graph.add(name.removeprefix("algo_"), node, inputs, id, when)
 
     def __repr__(self) -> str:

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from .dags import Testable
+from .display import notify
 from .documents import Document, dump_yaml
 from .errors import CeleriacError, DagError, Json
 from .expressions import omit_none
@@ -30,6 +31,8 @@ class DagFile(Testable):
         self._path = path
         self._compiled = _compile_file(path, target)
         self.name: str = self._compiled["name"] or path.stem
+        for message in self._compiled.get("left_out", ()):
+            notify(f"warning: {path}: {message}")
 
     def to_yaml(self) -> str:
         return str(self._compiled["source"])
@@ -59,9 +62,11 @@ class DagFile(Testable):
     def _find_bundle(self, params: Json) -> Bundle | None:
         from .capture.bundle import Bundle
 
-        if (files := self._compiled["bundles"].get(str(params.get("bundle")))) is None:
+        if (files := self._compiled["bundles"].get(str(params.get("bundle")))) is None or "file" not in params:
             return None
-        origins = {name: str(self._path.absolute().parent / name) for name in files if name.endswith(".py")}
+        # The command of an earlier release packs only the document's folder, and sends no origins.
+        paths = self._compiled.get("origins", {}).get(params["bundle"]) or {n: n for n in files if n.endswith(".py")}
+        origins = {name: os.path.normpath(self._path.absolute().parent / path) for name, path in paths.items()}
         return Bundle(params["bundle"], files, params["file"], "", {}, origins, frozenset(), frozenset(), None, {})
 
     def __repr__(self) -> str:

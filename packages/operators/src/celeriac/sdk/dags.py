@@ -170,20 +170,22 @@ class Dag(Displayed, Testable):
         return document
 
     def _compile(self) -> tuple[Document, list[Difference]]:
-        from .capture.sources import Namespace, name_place, read_unit
-        from .differences.report import find_differences
+        from .capture.sources import Namespace, name_file, name_place, read_unit
+        from .differences.report import Difference, find_differences
         from .secrets.check import SecretCheck
         from .secrets.pieces import list_pieces
 
         code = inspect.unwrap(self.function).__code__
-        graph = Graph(code.co_filename)
+        project = find_project(code.co_filename)
+        edition = self._settings.get("edition") or (project and project.content.get("edition"))
+        graph = Graph(code.co_filename, has_edition=bool(edition))
         token = building.set(graph)
         try:
             parameters, arguments = self._declare_parameters()
             self.function(**arguments)
             if not graph.nodes:
                 raise DagError(f"{self.name} calls no operator; call ops.… or an @operator function in it")
-            if (project := find_project(code.co_filename)) is not None:
+            if project is not None:
                 from .capture.variables import refuse_travelling_variables
 
                 refuse_travelling_variables(node.bundle for node in graph.nodes.values() if node.bundle)
@@ -207,6 +209,8 @@ class Dag(Displayed, Testable):
         files = {file for node in graph.nodes.values() if node.bundle for file in node.bundle.origins.values()}
         secrets = SecretCheck("\n".join(each.text for each in [*units, *map(read_unit, files)]))
         warnings = secrets.check(list_pieces(content, graph.nodes, code.co_filename, code.co_firstlineno))
+        for label, at, message in graph.compilation.warnings:
+            warnings.append(Difference(label or name_file(code.co_filename), at or code.co_firstlineno, message))
         differences = find_differences(inspect.unwrap(self.function), arguments, list(graph.nodes.values()))
         source = secrets.mark_dismissed(dump_yaml(content))
         if "description" not in self._settings:

@@ -35,7 +35,8 @@ class Document:
     @property
     def bundles(self) -> dict[str, Json]:
         """The files of each bundle, by its id."""
-        return {**self.packed, **{node.bundle.id: node.bundle.files for node in self.nodes.values() if node.bundle}}
+        own = (node.bundle or node.folder for node in self.nodes.values())
+        return {**self.packed, **{each.id: each.files for each in own if each}}
 
     def find_place(self, problem: Json) -> str | None:
         from .capture.sources import name_place

@@ -20,6 +20,7 @@ from .keywords import refuse_unknown
 
 if TYPE_CHECKING:
     from .capture.bundle import Bundle
+    from .packing.selection import Packed
 
 Condition = Expression | str | bool
 # A number is in seconds.
@@ -85,6 +86,8 @@ class Node:
     returns: Sequence[str] = ()
     # The type hint of the argument that gets a whole item.
     item_hint: object = None
+    # The working folder of a command.
+    folder: Packed | None = None
 
 
 class Step:
@@ -245,7 +248,10 @@ def _list_rows(table: object) -> Expression:
 
 
 class Graph:
-    def __init__(self, filename: str) -> None:
+    def __init__(self, filename: str, *, has_edition: bool = False) -> None:
+        from .capture.compilation import Compilation
+
+        self.compilation = Compilation(has_edition=has_edition)
         self.nodes: dict[str, Node] = {}
         self._filename = filename
         self._readers: dict[object, Step] = {}

@@ -16,7 +16,11 @@ from .transport import OfflineRequest, is_offline
 
 def describe_dag(dag: Dag, script: Path) -> Json:
     document, differences = dag._compile()
-    bundles = {n.bundle.id: {"operator": n.id, "files": n.bundle.files} for n in document.nodes.values() if n.bundle}
+    bundles = {
+        each.id: {"operator": node.id, "files": each.files, "imports": each.imports}
+        for node in document.nodes.values()
+        if (each := node.bundle or node.folder)
+    }
     lines = document.map_lines() if document.filename == str(script) else []
     # The command line puts the script's name before each warning, so a line of another file goes into the message.
     warnings = [

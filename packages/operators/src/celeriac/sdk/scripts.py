@@ -64,7 +64,6 @@ def script(
         raise DagError('connections are given by name, as in mlflow="tracking" for CELERIAC_CONNECTION_TRACKING')
     caller = Path(traceback.extract_stack(limit=2)[0].filename)
     patterns = [os.fspath(each) for each in files]
-    bundle = capture_script(Path(file), caller.parent if caller.is_file() else Path.cwd(), patterns)
     wired, written = dict(inputs or {}), []
     for each in args:
         if isinstance(each, Step) or is_dataset(each):
@@ -75,6 +74,9 @@ def script(
         "inputs": _declare_ports("inputs", {path: _find_input_type(each) for path, each in wired.items()}),
         "outputs": _declare_ports("outputs", {path: _find_output_type(hint) for path, hint in (outputs or {}).items()}),
     }
+    paths = [port["path"] for side in ports.values() for port in side]
+    folder = caller.parent if caller.is_file() else Path.cwd()
+    bundle = capture_script(Path(file), folder, patterns, graph.compilation, written, paths)
     for port in ports["outputs"]:
         if mlflow and port["type"] == "Model" and port["path"] == port["name"]:
             del port["path"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from .dags import Dag
@@ -13,10 +13,15 @@ from .display import notify
 from .documents import Document, read_document
 from .errors import ApiError, Json, describe_problem
 from .expressions import omit_none
-from .projects import find_project
+from .projects import find_project, load_yaml
 from .transport import Transport
 
 DagSource = Dag | str | os.PathLike[str]
+# The parameter that packing fills in, by algorithm.
+_PACKED = {
+    **dict.fromkeys(["python", "spark_python", "algo_dc_python", "command"], "bundle"),
+    **{"execute_sql": "sql", "check_sql": "query"},
+}
 
 
 def send_document(transport: Transport, path: str, document: Document, query: Json, key: str | None = None) -> Json:
@@ -41,11 +46,27 @@ def load_document(dag: DagSource) -> Document | None:
     if isinstance(dag, Dag):
         return dag.compile()
     document = read_document(dag)
-    if document is not None and document.filename is not None and find_project(document.filename) is not None:
+    if document and document.filename and (find_project(document.filename) or _names_files(document.source)):
         from .dag_files import load_dag
 
         return load_dag(document.filename).pack()
     return document
+
+
+def _names_files(source: str) -> bool:
+    """Whether an operator's file or folder has yet to be packed. Other documents do not need the command line."""
+    import yaml
+
+    # The server explains a document of another shape.
+    with suppress(yaml.YAMLError, AttributeError, LookupError, TypeError, ValueError):
+        for details in load_yaml(source)["dag"]["operator_details"].values():
+            params = details.get("command") or details.get("params") or {}
+            name = "command" if "command" in details else details.get("algo_name", "").removeprefix("algo_local_")
+            path = params.get("folder" if name == "command" else "file") or "/"
+            is_local = name in _PACKED and not path.startswith("/") and ":" not in path
+            if is_local and not params.get(_PACKED[name]):
+                return True
+    return False
 
 
 def _describe_origin(document: Document) -> Json:

@@ -56,7 +56,7 @@ def _explain(error: BaseException, name_file: NameFile, entry: str) -> OperatorE
         path = str(error.filename or "")
         if (name := name_file(path)) or not Path(path).is_absolute():
             cause = cause.replace(path, name or path) + (
-                "; to send a data file with the code, list it in @operator(files=[…]), or for a YAML document in a "
+                "; to send a data file with the code, list it in @operator(files=[…]), or in a "
                 "`# celeriac: include` comment"
             )
     elif isinstance(error, KeyError) and summary.stack and summary.stack[-1].filename in (os.__file__, "<frozen os>"):

@@ -19,7 +19,7 @@ from types import ModuleType
 
 from ..runtime import fork_state, user_code
 from ..runtime.compat import chdir
-from .source import Source, unpack
+from .source import Source, unpack_project
 
 # Pickled state names its classes by module, so this name is part of the stored format.
 PACKAGE = "celeriac_step"
@@ -43,13 +43,12 @@ class UserModules:
         self._directory = tempfile.TemporaryDirectory(
             prefix="celeriac-step-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")
         )
-        self.folder = Path(self._directory.name).resolve() / "bundle-files"
-        self.folder.mkdir()
+        self._outer = Path(self._directory.name).resolve()
+        self.folder = unpack_project(source["files"], self._outer)
         self._entry = (str(self.folder), source["file"], source["code"])
         # New interpreters of joblib and multiprocessing inherit `sys.path`, and import the code through this file.
         loader = f"from {__name__} import load_package\nload_package(*{self._entry!a})"
-        (self.folder.parent / f"{PACKAGE}.py").write_text(loader, encoding="utf-8")
-        unpack(source["files"], self.folder)
+        (self._outer / f"{PACKAGE}.py").write_text(loader, encoding="utf-8")
         beside = (source["file"] or "").rpartition("/")[0]
         self._roots = [str(self.folder), *([str(self.folder / beside)] if beside else [])]
         paths = {*source["files"], *(name.removeprefix(f"{beside}/") for name in source["files"])}
@@ -67,7 +66,7 @@ class UserModules:
     def active(self) -> Iterator[None]:
         """Imports and relative paths work as if Python had been started in the bundle's folder."""
         global _last_folder
-        folder, outer = str(self.folder), str(self.folder.parent)
+        folder, outer = str(self.folder), str(self._outer)
         with _lock, chdir(folder):
             if _last_folder != folder:
                 fork_state.stop_joblib_workers()
@@ -115,8 +114,9 @@ class UserModules:
         """The name by which the user knows a file, or None if it is not theirs."""
         if filename in original_files.get():
             return filename
-        prefix = f"{self.folder}{os.sep}"
-        return filename.removeprefix(prefix) if filename == CODE_NAME or filename.startswith(prefix) else None
+        if filename.startswith(f"{self._outer}{os.sep}bundle-files{os.sep}"):
+            return os.path.relpath(filename, self.folder)
+        return filename if filename == CODE_NAME else None
 
     def _is_own(self, name: str) -> bool:
         # Asking a lazy module for an attribute would load it.

@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 
 # By path: text, or {"base64": ...}.
 Files = dict[str, Union[str, dict[str, str]]]
+# Stands for `..` at the start of a path, for a file of the project above the operator's working folder.
+PARENT = "__parent__"
 
 
 class _LaterFields(TypedDict, total=False):
@@ -56,6 +58,21 @@ def read_bundle(artifact_root: str | None, bundle: str) -> Files:
         raise InvalidInput(f"the stored bundle {bundle} does not match its hash; delete the damaged file and {advice}")
     files: Files = json.loads(content)["files"]
     return files
+
+
+def unpack_project(files: Files, top: Path) -> Path:
+    """Returns the working folder, which is deep enough below `top` for the files above it to fit."""
+    levels: dict[int, Files] = {}
+    for name, content in files.items():
+        path, level = name, 0
+        while path.startswith(f"{PARENT}/"):
+            path, level = path.partition("/")[2], level + 1
+        levels.setdefault(level, {})[path] = content
+    folder = top.joinpath(*["bundle-files"] * (max(levels, default=0) + 1))
+    folder.mkdir(parents=True)
+    for level, own in levels.items():
+        unpack(own, [folder, *folder.parents][level])
+    return folder
 
 
 def unpack(files: Files, folder: Path) -> None:

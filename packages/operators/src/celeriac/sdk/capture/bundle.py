@@ -1,13 +1,9 @@
-"""Packs an operator's statements, the user's modules that they import, and its data files."""
+"""Writes an operator's statements as a file, and has the packer add all that they need."""
 
 from __future__ import annotations
 
-import base64
-import codecs
-import contextlib
-import hashlib
+import functools
 import inspect
-import json
 import os
 import re
 import sys
@@ -18,8 +14,12 @@ from typing import Any
 
 from ...masking.stored import NOT_A_SECRET
 from ..errors import DagError, Json
+from ..packing.computed_paths import ModulePaths
+from ..packing.packer import Code
+from ..packing.project_files import Place
+from ..packing.references import Reference, list_references
 from ..projects import find_project
-from .imports import collect_local_modules
+from .compilation import Compilation
 from .sources import Namespace, Spot, list_functions
 from .statements import Collector, Decoration, Statement
 
@@ -44,6 +44,7 @@ class Bundle:
     globals: dict[str, Any] = field(compare=False, repr=False)
     # The name, the text and the assignment of each constant that the entry holds.
     values: Sequence[tuple[str, str, Spot]] = field(default=(), compare=False, repr=False)
+    imports: Sequence[str] = ()
 
     def relocate(self, text: str) -> str:
         """Names the user's own places in a message or traceback from the worker."""
@@ -55,14 +56,30 @@ class Bundle:
         return re.sub(rf'(?<![\w/.]){re.escape(self.entry)}("?, line )(\d+)', replace, text)
 
 
-def capture_code(target: Any, patterns: Sequence[str], decoration: Decoration, others: Sequence[Any] = ()) -> Bundle:
+def capture_code(
+    target: Any,
+    patterns: Sequence[str],
+    decoration: Decoration,
+    others: Sequence[Any] = (),
+    compilation: Compilation | None = None,
+    arguments: object = None,
+) -> Bundle:
     """Raises DagError if something that the function or class uses cannot travel."""
     functions = list_functions(target if inspect.isclass(target) else inspect.unwrap(target))
     values = functions[0].__globals__ if functions else vars(sys.modules[target.__module__])
     namespace = Namespace(values, functions[0].__code__.co_filename if functions else values.get("__file__", ""))
     if target.__name__ == "<lambda>":
         raise DagError("an operator needs a name; define it with def")
+    compilation = compilation or Compilation()
+    file = Path(os.path.abspath(namespace.file or NOTEBOOK_FILE))  # noqa: PTH100  keeps links
+    packages = [*filter(None, (values.get("__package__") or "").split("."))] if namespace.file else []
+    home = compilation.open_home(file.parents[min(len(packages), len(file.parents) - 1)])
+    entry = Place(file, "/".join([*packages, file.name]), home.bound)
+    user_code = "\n".join(each.text for each in namespace.units)
+    is_in_project = bool(namespace.file and find_project(namespace.file))
     collector = Collector(namespace, decoration)
+    if is_in_project and compilation.has_edition:
+        collector.relative_paths = _list_relative_paths(user_code, entry)
     function = collector.add_definition(target)
     for other in others:
         collector.add_definition(other)
@@ -71,50 +88,51 @@ def capture_code(target: Any, patterns: Sequence[str], decoration: Decoration, o
     if collector.has_lazy_annotations:
         statements.insert(0, Statement("from __future__ import annotations", 0, is_import=True))
     text, places = _keep_lines(statements) if namespace.file else _join_cells(statements)
-    package = values.get("__package__") or ""
-    entry = "/".join([*filter(None, package.split(".")), namespace.file.name]) if namespace.file else NOTEBOOK_FILE
-    modules: dict[str, Path] = {}
-    collect_local_modules(text, package, modules)
-    if entry in modules:
+    listed = [*(Reference("files", each, 0) for each in patterns), *_list_outer_comments(namespace)]
+    # Outside a project, released DAGs keep their hash.
+    code = Code(entry, text, listed, arguments, is_live=True, keeps_line_ends=not is_in_project)
+    packed = compilation.pack_code(home, code, places, user_code)
+    if entry.path in packed.modules:
         # Another module imports this one, and may need any part of it.
         places, collector.values = {}, []
-    data = _read_files(patterns, namespace.file.parent if namespace.file else Path.cwd(), entry)
-    contents = data | {entry: text.encode()} | {path: file.read_bytes() for path, file in modules.items()}
-    if namespace.file and find_project(namespace.file):
-        # A checkout on Windows gets the same hash. Outside a project, released DAGs keep theirs.
-        contents |= {path: contents[path].removeprefix(codecs.BOM_UTF8).replace(b"\r\n", b"\n") for path in modules}
-    origins = {path: str(file.absolute()) for path, file in {entry: namespace.file, **modules}.items() if file}
-    (digest, files), constants = _pack(contents), frozenset(collector.constants)
-    return Bundle(
-        digest, files, entry, function, places, origins, collector.names, constants, target, values, collector.values
-    )
+    modules = {entry.path: namespace.file, **packed.modules}
+    origins = {path: str(each.absolute()) for path, each in modules.items() if each}
+    live = collector.names, frozenset(collector.constants), target, values, collector.values
+    return Bundle(packed.id, packed.files, entry.path, function, places, origins, *live, packed.imports)
 
 
-def capture_script(file: Path, folder: Path, patterns: Sequence[str]) -> Bundle:
+def capture_script(
+    file: Path, folder: Path, patterns: Sequence[str], compilation: Compilation, args: object, ports: Sequence[str]
+) -> Bundle:
     """The script runs as if it were started in `folder`, or in its own folder if it is not below that."""
     folder, file = Path(os.path.abspath(folder)), Path(os.path.abspath(folder / file))  # noqa: PTH100  keeps links
     if not file.is_file() or file.suffix != ".py":
         raise DagError(f"there is no Python file {file}; give the script's path from {folder}")
-    root = folder if file.is_relative_to(folder) else file.parent
-    entry, found = file.relative_to(root).as_posix(), dict[str, Path]()
-    try:
-        collect_local_modules(file.read_bytes(), "", found, [str(file.parent), str(root)])
-    except SyntaxError as problem:
-        raise DagError(f"SyntaxError: {problem.msg}", f"{file}, line {problem.lineno}") from None
-    beside = entry.removesuffix(file.name)
-    modules = {beside + path if each == file.parent / path else path: each for path, each in found.items()}
-    modules[entry] = file
-    digest, files = _pack(_read_files(patterns, root, "") | {path: each.read_bytes() for path, each in modules.items()})
-    origins = {path: str(each) for path, each in modules.items()}
-    return Bundle(digest, files, entry, entry, {}, origins, frozenset(), frozenset(), None, {})
+    home = compilation.open_home(folder if file.is_relative_to(folder) else file.parent)
+    entry, listed = file.relative_to(home.location).as_posix(), [Reference("files", each, 0) for each in patterns]
+    code = Code(Place(file, entry, home.bound), None, listed, args, ports, is_live=True, keeps_line_ends=True)
+    packed = compilation.pack_code(home, code, {})
+    origins, none = {path: str(each) for path, each in packed.modules.items()}, frozenset[str]()
+    return Bundle(packed.id, packed.files, entry, entry, {}, origins, none, none, None, {}, (), packed.imports)
 
 
-def _pack(contents: dict[str, bytes]) -> tuple[str, Json]:
-    """The bundle's id and its files."""
-    # These are the bytes that `encodeBundle` of packages/artifacts hashes. JavaScript sorts by UTF-16 code units.
-    files = {path: _encode(contents[path]) for path in sorted(contents, key=lambda path: path.encode("utf-16-be"))}
-    stored = json.dumps({"files": files}, ensure_ascii=False, separators=(",", ":"))
-    return hashlib.sha256(stored.encode()).hexdigest(), files
+@functools.lru_cache(maxsize=64)
+def _list_relative_paths(source: str, entry: Place) -> frozenset[str]:
+    """The variables that come from `__file__`. It is empty if the code writes there, as a run would lose that."""
+    owners = dict[str, ModulePaths]()
+    paths = ModulePaths(source, entry, owners)
+    if any(each.action == "write" and each.pattern.start for each in paths.list_uses()):
+        return frozenset()
+    return frozenset(name for name in owners if (found := paths.look_up(name, 0)).start and "*" not in found.text)
+
+
+def _list_outer_comments(namespace: Namespace) -> list[Reference]:
+    """An `include` or `exclude` outside any definition applies to each operator of its file."""
+    if namespace.file is None:
+        return []
+    (unit,) = namespace.units
+    comments = (each for each in list_references(unit.text) if each.kind in ("include", "exclude"))
+    return [each for each in comments if not unit.lines[each.line - 1].startswith((" ", "\t"))]
 
 
 def _keep_lines(statements: Sequence[Statement]) -> tuple[str, dict[int, tuple[str, int]]]:
@@ -149,25 +167,3 @@ def _append(statement: Statement, lines: list[str], places: dict[int, tuple[str,
         lines.append(line)
         if statement.unit is not None:
             places[len(lines)] = statement.unit.label, int(statement.line) + offset
-
-
-def _read_files(patterns: Sequence[str], folder: Path, entry: str) -> dict[str, bytes]:
-    files: dict[str, bytes] = {}
-    for pattern in patterns:
-        if Path(pattern).is_absolute() or ".." in Path(pattern).parts:
-            raise DagError(f"files names {pattern}, but it can only name paths below {folder}")
-        # As in a shell, a wildcard does not match hidden files such as .env.
-        matches = [folder / pattern] if (folder / pattern).is_file() else folder.glob(pattern)
-        paths = [path.relative_to(folder) for path in matches if path.is_file()]
-        paths = [path for path in paths if path == Path(pattern) or not re.search(r"(^|/)\.", path.as_posix())]
-        if not paths:
-            raise DagError(f"files names {pattern}, but no file in {folder} matches it")
-        files |= {(Path(entry).parent / path).as_posix(): (folder / path).read_bytes() for path in paths}
-    return files
-
-
-def _encode(content: bytes) -> str | Json:
-    with contextlib.suppress(UnicodeDecodeError):
-        if b"\0" not in content:
-            return content.decode()
-    return {"base64": base64.b64encode(content).decode()}

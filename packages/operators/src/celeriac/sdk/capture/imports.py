@@ -4,17 +4,14 @@ from __future__ import annotations
 
 import ast
 import contextlib
-import functools
 import importlib.util
 import inspect
 import sys
-import sysconfig
-from collections.abc import Sequence
-from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from typing import Any
 
-from ..errors import DagError
+from ..packing.packer import Code
+from .compilation import Compilation
 from .sources import bound_name
 
 _MISSING = object()
@@ -49,54 +46,13 @@ def derive_import(value: Any, name: str) -> str | None:
     return None
 
 
-def collect_local_modules(source: str | bytes, package: str, found: dict[str, Path], roots: Sequence[str] = ()) -> None:
-    """Adds the user's modules that the source imports to `found`, by their paths in a bundle.
-
-    `roots` are searched before `sys.path`.
-    """
-    for node in _list_imports(source):
-        prefix = f"{resolve_module(node, package)}." if isinstance(node, ast.ImportFrom) else ""
-        for alias in node.names:
-            _collect(f"{prefix}{alias.name}".split("."), found, roots)
-
-
-@functools.lru_cache(maxsize=1024)
-def _list_imports(source: str | bytes) -> list[ast.Import | ast.ImportFrom]:
-    return [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Import | ast.ImportFrom)]
-
-
-def _collect(parts: list[str], found: dict[str, Path], roots: Sequence[str]) -> None:
-    spec = None
-    if parts[0] not in ("", "celeriac", "__main__"):
-        with contextlib.suppress(ImportError, ValueError):
-            spec = PathFinder.find_spec(parts[0], roots) or importlib.util.find_spec(parts[0])
-    for depth in range(1, len(parts) + 1):
-        if spec is None or _is_library(spec):
-            return
-        folders = spec.submodule_search_locations
-        path = "/".join(parts[:depth]) + (".py" if folders is None else "/__init__.py")
-        if spec.origin is not None and path not in found:
-            if not spec.origin.endswith(".py"):
-                raise DagError(f"the module {spec.name} is compiled, so it cannot travel; name it in requirements")
-            found[path] = Path(spec.origin).absolute()
-            try:
-                collect_local_modules(
-                    found[path].read_bytes(), ".".join(parts[: depth - (folders is None)]), found, roots
-                )
-            except SyntaxError as problem:
-                raise DagError(f"SyntaxError: {problem.msg}", f"{spec.origin}, line {problem.lineno}") from None
-        # Unlike `importlib.util.find_spec`, this does not run the package.
-        spec = PathFinder.find_spec(parts[depth], list(folders)) if folders and depth < len(parts) else None
-
-
-def _is_library(spec: ModuleSpec) -> bool:
-    place = Path(spec.origin or next(iter(spec.submodule_search_locations or ()), ""))
-    return spec.origin in ("built-in", "frozen") or is_library_file(place)
-
-
-def is_library_file(path: Path) -> bool:
-    is_installed = not {"site-packages", "dist-packages"}.isdisjoint(path.parts)
-    return is_installed or path.is_relative_to(sysconfig.get_path("stdlib"))
+def collect_local_modules(source: str, package: str, found: dict[str, Path]) -> None:
+    """Adds the user's modules that the source imports to `found`, by their paths in a bundle. Raises DagError."""
+    compilation = Compilation()
+    home = compilation.open_home(Path.cwd())
+    path = Path(*package.split("."), "__main__.py")
+    entry = home._replace(location=home.location / path, path=path.as_posix())
+    found |= compilation.pack_code(home, Code(entry, source, is_live=True), {}).modules
 
 
 def resolve_module(node: ast.ImportFrom, package: str) -> str:

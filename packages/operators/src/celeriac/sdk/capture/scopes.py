@@ -12,7 +12,7 @@ from pathlib import Path
 from types import CodeType, FunctionType
 from typing import Any
 
-from .imports import is_library_file
+from ..packing.modules import is_library_file
 from .sources import Definition, Namespace, Unit, bound_name, first_line, read_unit
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda

@@ -12,6 +12,7 @@ import inspect
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from pathlib import PurePath
 from types import CodeType
 from typing import Any, NamedTuple, get_origin
 
@@ -54,6 +55,8 @@ class Collector:
         self.constants: set[str] = set()
         # The name and the text of each value that is written as source, and the statement that assigned it.
         self.values: list[tuple[str, str, Spot]] = []
+        # The worker computes these variables again, so that they lead to its copy of the project.
+        self.relative_paths = frozenset[str]()
         self._registries = Registries(namespace)
         self._unfilled: list[tuple[str, str]] = []
 
@@ -179,8 +182,14 @@ class Collector:
             self.statements += [Statement(text, line, is_import=True) for text in dict.fromkeys(imports)]
             return
         assignments = [(unit, node) for unit, node in bindings if isinstance(node, ast.Assign | ast.AnnAssign)]
+        is_relative = (
+            name in self.relative_paths and len(assignments) == 1 and self._namespace.values.get(name) is value
+        )
         if assignments and (
-            type(value).__module__ == "typing" or get_origin(value) or _is_made_by_call(value, self._namespace)
+            (is_relative and isinstance(value, str | PurePath))
+            or type(value).__module__ == "typing"
+            or get_origin(value)
+            or _is_made_by_call(value, self._namespace)
         ):
             # A type alias or a `namedtuple(…)` has no other source than its assignment.
             unit, node = assignments[0]

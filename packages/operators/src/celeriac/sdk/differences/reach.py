@@ -67,7 +67,7 @@ class Reach:
 
     def is_sent_whole(self, module: Scope) -> bool:
         file, bundle = str(Path(module.values.get("__file__") or "").absolute()), self._bundle
-        paths = [path for path, origin in bundle.origins.items() if origin == file]
+        paths = [path for path, origin in bundle.origins.items() if os.path.normpath(origin) == os.path.normpath(file)]
         return any(path != bundle.entry or not bundle.places for path in paths)
 
     def _repeats(self, change: Change) -> bool:

@@ -1,4 +1,4 @@
-"""`python -m celeriac.sdk.folder compile|check` reads a JSON request, and writes one line of JSON for each result."""
+"""`python -m celeriac.sdk.folder compile|check|pack` reads a JSON request, and writes each result as a JSON line."""
 
 from __future__ import annotations
 
@@ -16,6 +16,10 @@ def main(job: str) -> None:
             from .syntax import check_snippets
 
             answers = check_snippets(request)
+        elif job == "pack":
+            from ..packing.jobs import run_jobs
+
+            answers = run_jobs(request)
         else:
             from .compiling import compile_files
 

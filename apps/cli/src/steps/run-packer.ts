@@ -1,0 +1,76 @@
+/** Calls the packer, `celeriac/sdk/packing`. It is written in Python because the SDK must work without Node.js. */
+import type { BundleFiles } from '@celeriac/contracts'
+import { isMapping, type JsonValue } from '@celeriac/core'
+import { resolve } from 'node:path'
+import { runPythonJob } from '../project/python-jobs.ts'
+import { normalizePath } from './project-folder.ts'
+import type { WrittenStep } from './written-steps.ts'
+
+interface PackJob {
+  /** The folder of the document. */
+  readonly home: string
+  readonly path: string
+  readonly is_folder: boolean
+  readonly has_edition: boolean
+  readonly arguments: JsonValue
+  readonly ports: readonly string[]
+}
+
+export interface PackedStep {
+  /** Empty if a note is an error. */
+  readonly id: string
+  /** The operator's `file` or `folder` in the published document. */
+  readonly path: string
+  readonly notes: readonly { readonly message: string; readonly is_error: boolean }[]
+  readonly bundle: {
+    readonly files: BundleFiles
+    /** The libraries that the code cannot run without. */
+    readonly imports: readonly string[]
+    /** The path of each module from the document's folder. */
+    readonly origins?: Readonly<Record<string, string>>
+  }
+}
+
+export function describeJob(
+  { file, fileKey, params }: WrittenStep,
+  folder: string,
+  hasEdition: boolean,
+): PackJob {
+  const { script, args, params: values, inputs, outputs } = params.value
+  return {
+    home: resolve(folder),
+    path: normalizePath(file ?? ''),
+    is_folder: fileKey === 'folder',
+    has_edition: hasEdition,
+    arguments: (script === true ? args : values) ?? null,
+    ports: [inputs, outputs]
+      .flatMap((ports): readonly JsonValue[] => (Array.isArray(ports) ? ports : []))
+      .flatMap((port) => (isMapping(port) && typeof port['path'] === 'string' ? port['path'] : [])),
+  }
+}
+
+/** Returns a result for each job. Equal jobs are done once. */
+export async function runPacker(jobs: readonly PackJob[]): Promise<PackedStep[]> {
+  const distinct = new Map(jobs.map((job) => [JSON.stringify(job), job]))
+  const results = jobs.length === 0 ? [] : await runJobs<PackedStep>([...distinct.values()])
+  const byJob = new Map([...distinct.keys()].map((key, index) => [key, results[index]]))
+  return jobs.flatMap((job) => byJob.get(JSON.stringify(job)) ?? [])
+}
+
+/** Joins the parts of one Python file. Returns null if they contradict each other. */
+export const mergeExcerpts = async (excerpts: readonly string[]): Promise<string | null> =>
+  (await runJobs<{ merged: string | null }>([{ excerpts }]))[0]?.merged ?? null
+
+async function runJobs<Result>(
+  jobs: readonly (PackJob | { excerpts: readonly string[] })[],
+): Promise<Result[]> {
+  const python = await (await import('@celeriac/worker/python')).findPresentPython()
+  const results: Result[] = []
+  try {
+    for await (const result of runPythonJob<Result>(python, 'pack', jobs)) results.push(result)
+    if (results.length === jobs.length) return results
+  } catch {
+    // This machine has no Python 3.11. Any other fault shows again below, with its cause.
+  }
+  return (await import('./pyodide-packer.ts')).runInPyodide(jobs)
+}

@@ -1,0 +1,206 @@
+"""Admits or refuses each file that an operator wants, and turns the admitted ones into a bundle."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import fnmatch
+import hashlib
+import json
+import os
+import re
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+from ...masking.stored import find_in_file
+from ...steps.source import PARENT
+from ..errors import Json
+from .project_files import IGNORED, Place, ProjectFiles
+
+# The server's limits, which are in packages/contracts/src/http/bundles.ts.
+MAX_FILES = 5_000
+MAX_BYTES = 32 << 20
+LARGEST_SETTINGS = 256 << 10
+MOST_NAMED = 5
+_PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn])+[A-Za-z0-9+/]")
+_SETTINGS = (".ini", ".cfg", ".conf", ".toml", ".yaml", ".yml", ".json", ".properties")
+_SECRET_INSIDE = "seems to hold a secret"
+
+
+class Wish(NamedTuple):
+    """Why a file is wanted. `source` is the module that wants it, and is empty for the operator's settings."""
+
+    source: str = ""
+    line: int = 0
+    # A refusal is an error.
+    is_required: bool = False
+    # The user has listed this very path, which overrules git and a guess at its content.
+    is_listed: bool = False
+    # Before editions, such a file was sent: `checked` unless its name or a key forbade that, or `always`.
+    legacy: str = ""
+
+
+class Note(NamedTuple):
+    source: str
+    line: int
+    message: str
+    is_error: bool
+
+
+@dataclass(frozen=True)
+class Packed:
+    """It has no files if a note is an error. `modules` has the user's file for each packed module."""
+
+    id: str
+    files: Json
+    notes: list[Note]
+    modules: dict[str, Path] = field(default_factory=dict)
+    # The libraries that the code cannot run without.
+    imports: list[str] = field(default_factory=list)
+
+
+class Selection:
+    def __init__(self, project: ProjectFiles, home: Place, *, has_edition: bool) -> None:
+        self.project, self.home, self._has_edition = project, home, has_edition
+        self.places: dict[str, Place] = {}
+        self.contents: dict[str, bytes] = {}
+        self.excluded: list[str] = []
+        # The caller supplies the content of these paths.
+        self.reserved: set[str] = set()
+        self._sizes: dict[str, int] = {}
+        self._bytes = 0
+        self._needed: set[str] = set()
+        self._notes: dict[Note, None] = {}
+        self._refusals: dict[Path, Note] = {}
+
+    def report(self, wish: Wish, message: str) -> None:
+        self._notes[Note(wish.source, wish.line, message, wish.is_required)] = None
+
+    def add(self, place: Place, wish: Wish) -> None:
+        path = place.path
+        if path in self.reserved or self._is_excluded(path):
+            return
+        if path not in self.places:
+            if not self._admit(place, wish, self.project.find_refusal(place.location, place.bound)):
+                return
+            if not wish.is_listed and not self._admit(place, wish, IGNORED * self._is_ignored(place)):
+                return
+            try:
+                size = place.location.stat().st_size
+                content = place.location.read_bytes() if size <= MAX_BYTES else b""
+            except OSError as problem:
+                self.report(wish, f"{path} cannot be read ({problem.strerror}), so it is not packed")
+                return
+            if not self._admit(place, wish, _inspect_content(path, content, wish)):
+                return
+            self.places[path], self._sizes[path] = place, size
+            self._bytes += size
+            if self._bytes <= MAX_BYTES:
+                self.contents[path] = content
+        if wish.legacy or wish.is_required or path.endswith(".py"):
+            self._needed.add(path)
+
+    def add_tree(self, place: Place, wish: Wish, above: tuple[Path, ...] = ()) -> None:
+        """`above` has the real paths of the enclosing folders, so that a link to one of them ends the descent."""
+        refusal = self.project.find_refusal(place.location, place.bound)
+        # Nobody misses these inside a folder.
+        if above and (refusal or "").endswith(("hidden", "generated")):
+            return
+        if above and not wish.is_listed and not self._is_legacy(wish) and self._is_ignored(place):
+            return
+        if not place.location.is_dir():
+            self.add(place, wish)
+        elif not self._is_excluded(place.path) and (real := place.location.resolve()) not in above:
+            is_ignored = self._is_ignored(place)
+            is_unreadable = not os.access(place.location, os.R_OK)
+            refusal = refusal or "cannot be read" * is_unreadable or IGNORED * (is_ignored and not wish.is_listed)
+            if self._admit(place, wish, refusal):
+                for child in self.project.list_children(place):
+                    self.add_tree(child, wish._replace(is_required=False, is_listed=is_ignored), (*above, real))
+
+    def read(self, path: str) -> bytes:
+        return self.contents[path] if path in self.contents else self.places[path].location.read_bytes()
+
+    def finish(self, advice: str) -> Packed:
+        """`advice` says how to make the bundle smaller."""
+        paths = {*self.places, *self.contents}
+        encoded = self._encode(paths)
+        optional = self.places.keys() - self._needed
+        if encoded is None and not self._has_edition and (encoded := self._encode(paths - optional)):
+            self.report(Wish(), f"{self._describe_excess(paths)}; {len(optional)} of them are not packed; {advice}")
+        if encoded is None:
+            self.report(Wish(is_required=True), f"{self._describe_excess(paths)}; {advice}")
+        notes = [*self._refusals.values(), *self._notes]
+        if encoded is None or any(note.is_error for note in notes):
+            return Packed("", {}, notes)
+        modules = {path: each.location for path, each in self.places.items() if path.endswith(".py")}
+        return Packed(*encoded, notes, {path: file for path, file in modules.items() if path in encoded[1]})
+
+    def _encode(self, paths: set[str]) -> tuple[str, Json] | None:
+        """The id and the files, unless they exceed a limit."""
+        if len(paths) > MAX_FILES or sum(self._sizes.get(path, 0) for path in paths) > MAX_BYTES:
+            return None
+        names = {re.sub(r"(?<![^/])\.\.(?=/)", PARENT, path): path for path in paths}
+        # These are the bytes that `encodeBundle` of packages/artifacts hashes. JavaScript sorts by UTF-16 code units.
+        ordered = sorted(names, key=lambda name: name.encode("utf-16-be", "replace"))
+        files = {name: _encode_content(self.read(names[name])) for name in ordered}
+        stored = json.dumps({"files": files}, ensure_ascii=False, separators=(",", ":")).encode(errors="replace")
+        return (hashlib.sha256(stored).hexdigest(), files) if len(stored) <= MAX_BYTES else None
+
+    def _describe_excess(self, paths: set[str]) -> str:
+        largest = sorted(self._sizes.items(), key=lambda each: (-each[1], each[0]))[:MOST_NAMED]
+        return (
+            f"the operator's {len(paths):,} files have {_format_size(self._bytes)}, and the limit is {MAX_FILES:,} "
+            f"files and {MAX_BYTES >> 20} MiB once encoded; the largest are "
+            + ", ".join(f"{path} ({_format_size(size)})" for path, size in largest)
+        )
+
+    def _admit(self, place: Place, wish: Wish, refusal: str | None) -> bool:
+        if not refusal:
+            return True
+        is_mild = refusal in (IGNORED, _SECRET_INSIDE)
+        is_sent = self._is_legacy(wish) and (is_mild or wish.legacy == "always") and "is outside" not in refusal
+        if is_sent and (wish.is_listed or refusal == _SECRET_INSIDE):
+            return True  # The search for stored secrets reports it.
+        outcome = "but is packed, which edition 2027 would not do" if is_sent else "so it is not packed"
+        advice = f'; to send it on purpose, add "# celeriac: include {place.path}"' if is_mild and wish.source else ""
+        is_error = wish.is_required and not is_sent and not is_mild
+        if is_error or place.location not in self._refusals:
+            message = f"{place.path} {refusal}, {outcome}{advice}"
+            self._refusals[place.location] = Note(wish.source, wish.line, message, is_error)
+        return is_sent
+
+    def _is_legacy(self, wish: Wish) -> bool:
+        return bool(wish.legacy) and not self._has_edition
+
+    def _is_ignored(self, place: Place) -> bool:
+        repository = self.project.find_repository(place.location.parent)
+        if repository is None:
+            return False
+        if self.project.list_ignored(repository) is None and self._has_edition and (repository / ".gitignore").exists():
+            self.report(Wish(), "git did not list the ignored files, so they may be packed; see `git status`")
+        # A folder of generated DAGs is ignored as a whole.
+        is_generated = self.project.is_ignored(self.home.location) and self.home.location in place.location.parents
+        return not is_generated and self.project.is_ignored(place.location)
+
+    def _is_excluded(self, path: str) -> bool:
+        return any(f"{path}/".startswith(f"{each}/") or fnmatch.fnmatchcase(path, each) for each in self.excluded)
+
+
+def _inspect_content(path: str, content: bytes, wish: Wish) -> str | None:
+    if _PRIVATE_KEY.search(content):
+        return "holds a private key"
+    is_searched = not wish.is_listed and path.endswith(_SETTINGS) and len(content) <= LARGEST_SETTINGS
+    return _SECRET_INSIDE if is_searched and find_in_file(path, content.decode(errors="replace")) else None
+
+
+def _encode_content(content: bytes) -> str | Json:
+    with contextlib.suppress(UnicodeDecodeError):
+        if b"\0" not in content:
+            return content.decode()
+    return {"base64": base64.b64encode(content).decode()}
+
+
+def _format_size(size: int) -> str:
+    return f"{size / 2**20:.1f} MiB" if size >= 2**20 else f"{size / 2**10:.1f} KiB"

@@ -1,0 +1,152 @@
+"""The files of a project that travel with the operators of a `@dag`."""
+
+import contextlib
+import subprocess
+import sys
+
+import pyarrow as pa
+import pytest
+
+from celeriac import DagError
+from celeriac.sdk.packing import selection
+from celeriac.sdk.packing.jobs import merge_excerpts
+from celeriac.steps.program import Program
+
+FILES = {
+    "celeriac.project.yaml": "name: shop",
+    ".gitignore": "*.local\n__pycache__\n",
+    "shop_paths.py": "from pathlib import Path\nROOT = Path(__file__).parent\nSQL = ROOT / 'sql'\n"
+    "N = 2\ndef f(): return 2",
+    "sql/a.sql": "A",
+    "sql/deep/b.sql": "B",
+    "sql/notes.md": "",
+    "dags/rates.local": "R",
+    "dags/database.ini": "[shop]\npassword = made-up-41x9\n",
+    "dags/out/old.csv": "",
+}
+FLOW = """\
+import glob, importlib, os
+from pathlib import Path
+import shop_paths
+from shop_paths import SQL
+from celeriac import Dataset, dag, operator, ops
+HERE = Path(__file__).resolve().parent
+@operator(files={files})
+def step(rows, name: str = "a"):
+    return rows.assign(x={expression})
+@dag(edition={edition})
+def flow(rows: Dataset):
+    {call}
+"""
+
+
+@pytest.fixture
+def load(tmp_path, monkeypatch):
+    for name, text in FILES.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    monkeypatch.syspath_prepend(tmp_path)
+
+    def load_flow(expression="1", files=(), edition=2027, call="step(rows)"):
+        file = tmp_path / "dags/flow.py"
+        file.write_text(FLOW.format(expression=expression, files=list(files), edition=edition, call=call))
+        values = {"__name__": "flow", "__file__": str(file)}
+        exec(compile(file.read_text(), str(file), "exec"), values)
+        return values["flow"]
+
+    yield load_flow
+    sys.modules.pop("shop_paths", None)
+
+
+def list_data(flow):
+    (files,) = flow.compile().bundles.values()
+    return [name.replace("__parent__", "..") for name in files if not name.endswith(".py")]
+
+
+@pytest.mark.parametrize(
+    ("expression", "sent"),
+    [
+        ("open('sql/a.sql').read()", ["sql/a.sql"]),
+        ("open('../sql/a.sql').read()", ["../sql/a.sql"]),
+        ("open(f'sql/{name}.sql').read()", ["sql/a.sql"]),
+        ("open(glob.glob('sql/*.sql')[0]).read()", ["sql/a.sql"]),
+        ("(HERE.parent / 'sql' / 'a.sql').read_text()", ["../sql/a.sql"]),
+        ("(Path(__file__).parents[1] / 'sql' / name).with_suffix('.sql').read_text()", ["../sql/a.sql"]),
+        ("open(os.path.join(os.path.dirname(__file__), '..', 'sql', name + '.sql')).read()", ["../sql/a.sql"]),
+        ("(SQL / f'{name}.sql').read_text()", ["sql/a.sql"]),
+        ("min(shop_paths.SQL.rglob('*.sql')).read_text()", ["sql/a.sql", "sql/deep/b.sql"]),
+        ("min(os.listdir(SQL))[0].upper()", ["sql/a.sql", "sql/notes.md"]),
+        ("'A' or rows.to_csv(f'out/{name}.csv') or rows['sql'] or f'{name}.ini'", []),
+    ],
+)
+def test_a_file_is_sent_to_where_the_code_looks_for_it(load, tmp_path, capsys, expression, sent):
+    flow = load(expression)
+    assert (list_data(flow), capsys.readouterr().err) == (sent, "")
+    (files,) = flow.compile().bundles.values()
+    (tmp_path / "sql/a.sql").write_text("edited afterwards")
+    source = {"code": None, "file": "flow.py", "function": "step", "files": files, "params": {}}
+    with contextlib.closing(Program(source)) as program:
+        assert program.transform(pa.table({"x": [1]}), ("rows", "table")).to_pydict() == {"x": ["A"]}
+
+
+@pytest.mark.parametrize(
+    ("options", "sent", "warning"),
+    [
+        ({"expression": "open('rates.local')"}, [], "flow.py, line 9: rates.local is ignored by git, so it is not"),
+        ({"expression": "open('database.ini')", "edition": None}, [], "database.ini seems to hold a secret"),
+        ({"expression": "importlib.import_module(name)"}, [], "line 9: the name of this module is computed"),
+        ({"files": ["*.local"]}, [], "rates.local is ignored by git, so it is not"),
+        ({"files": ["*.local"], "edition": None}, ["rates.local"], "but is packed, which edition 2027 would not do"),
+        ({"files": ["rates.local", "../sql/*.sql"]}, ["../sql/a.sql", "rates.local"], ""),
+        ({"call": "step(rows, 'sql/a.sql')"}, ["sql/a.sql"], ""),
+        ({"call": "ops.command(connection='dbt', folder=SQL).for_each([1])"}, ["a.sql", "deep/b.sql", "notes.md"], ""),
+    ],
+)
+def test_a_wanted_file_is_sent_or_reported(load, capsys, options, sent, warning):
+    assert list_data(load(**options)) == sent
+    printed = capsys.readouterr().err
+    assert warning in printed if warning else printed == ""
+
+
+@pytest.mark.parametrize("options", [{"files": ["../.."]}, {"call": "ops.command(connection='a', folder='../..')"}])
+def test_nothing_outside_the_project_can_be_listed(load, options):
+    with pytest.raises(DagError, match="is outside the project"):
+        load(**options, edition=None).compile()
+
+
+def test_listed_python_files_are_data_and_do_not_replace_the_operator(load, tmp_path):
+    (tmp_path / "dags/template.py").write_text("{% if %}")
+    (files,) = load(files=["*.py"]).compile().bundles.values()
+    assert files["template.py"] == "{% if %}"
+    assert "@dag" not in files["flow.py"]
+
+
+def test_only_an_edit_to_its_own_files_changes_an_operator(load, tmp_path):
+    flow = load("list(SQL.glob('*.sql'))")
+    before = flow.to_yaml()
+    (tmp_path / "sql/notes.md").write_text("edited")
+    assert flow.to_yaml() == before
+    (tmp_path / "sql/new.sql").write_text("")
+    assert flow.to_yaml() != before
+
+
+def test_a_dag_without_an_edition_still_compiles_if_the_files_that_it_names_are_too_large(load, tmp_path, capsys):
+    with (tmp_path / "sql/a.sql").open("wb") as file:
+        file.truncate(selection.MAX_BYTES + 1)
+    assert list_data(load("open('sql/a.sql')", edition=None)) == []
+    assert "the largest are sql/a.sql (32.0 MiB)" in capsys.readouterr().err
+    with pytest.raises(DagError, match=r"the largest are sql/a\.sql"):
+        load("open('sql/a.sql') or 1").compile()
+
+
+@pytest.mark.parametrize(("old", "line"), [("N = 2", 4), ("return 2", 5)])
+def test_a_module_that_was_edited_after_its_import_is_reported(load, tmp_path, capsys, old, line):
+    flow = load("shop_paths.f() * shop_paths.N")
+    (tmp_path / "shop_paths.py").write_text(FILES["shop_paths.py"].replace(old, f"{old}0"))
+    flow.compile()
+    assert f"shop_paths.py, line {line}: this file differs from the module" in capsys.readouterr().err
+
+
+def test_parts_of_a_file_that_disagree_are_not_joined():
+    assert merge_excerpts(["factor = 1", "factor = 2"]) is None
