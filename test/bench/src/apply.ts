@@ -1,19 +1,28 @@
 /**
- * Applying an unchanged folder: `npm run bench apply [-- --dags 200 --rounds 5]`. One JSON line.
+ * Applying an unchanged folder: `npm run bench apply [-- --dags 200 --files 200,2000,20000 --rounds 5 --only dags|files]`.
  *
  * Times `celeriac apply` on `--dags` DAGs and on a tenth of them, in turns, against the embedded platform. In each group of
  * five, one DAG calls another and one follows another. It fails if a repeated apply makes a version, or if the large folder
  * takes more than ten times as long.
+ *
+ * Then it applies projects whose commands have `--files` files of about 1 KB. It compares the CPU time of the command with
+ * that of git hashing the same files. It fails if a repeated apply uploads a file, or if the cost per file grows.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { withStandalone } from './standalone.ts'
+import { measureFiles } from './apply-files.ts'
+import { withStandalone, type Standalone } from './standalone.ts'
 
 const { values } = parseArgs({
-  options: { dags: { type: 'string', default: '200' }, rounds: { type: 'string', default: '5' } },
+  options: {
+    dags: { type: 'string', default: '200' },
+    rounds: { type: 'string', default: '5' },
+    files: { type: 'string', default: '200,2000,20000' },
+    only: { type: 'string' },
+  },
 })
 const command = join(import.meta.dirname, '../../../apps/cli/bin/celeriac.mjs')
 const median = (numbers: readonly number[]): number =>
@@ -36,10 +45,15 @@ function writeFolder(folder: string, prefix: string, count: number): string[] {
   })
 }
 
-await withStandalone(async ({ url, directory, headers, get }) => {
+const describeMachine = () => ({
+  at: new Date().toISOString(),
+  cpus: cpus().length,
+  model: cpus()[0]?.model ?? '',
+  node: process.version,
+})
+
+async function benchDags({ directory, get }: Standalone, env: NodeJS.ProcessEnv): Promise<void> {
   const dags = Number(values.dags)
-  const token = headers['authorization']?.replace('Bearer ', '')
-  const env = { ...process.env, CELERIAC_SERVER: url, CELERIAC_API_TOKEN: token }
   function timeApply(size: string): number {
     const startedAt = performance.now()
     execFileSync(process.execPath, [command, 'apply', join(directory, size), '--prune'], {
@@ -62,10 +76,7 @@ await withStandalone(async ({ url, directory, headers, get }) => {
   console.log(
     JSON.stringify({
       bench: 'apply/unchanged',
-      at: new Date().toISOString(),
-      cpus: cpus().length,
-      model: cpus()[0]?.model ?? '',
-      node: process.version,
+      ...describeMachine(),
       dags,
       first_ms: first.large,
       unchanged_ms: median(rounds.map(({ large }) => large)),
@@ -75,4 +86,33 @@ await withStandalone(async ({ url, directory, headers, get }) => {
     }),
   )
   if (newVersions !== 0 || ratio > 10) process.exitCode = 1
+}
+
+async function benchFiles(platform: Standalone, env: NodeJS.ProcessEnv): Promise<void> {
+  let perFile = Infinity
+  for (const files of values.files.split(',').map(Number)) {
+    const { first, unchanged } = await measureFiles(platform, {
+      files,
+      rounds: Number(values.rounds),
+      command,
+      env,
+    })
+    const figures = {
+      first_uploads: first.uploads,
+      uploads: Math.max(...unchanged.map(({ uploads }) => uploads)),
+      sent_bytes: median(unchanged.map(({ bytes }) => bytes)),
+      cpu_ms: median(unchanged.map(({ cpuMs }) => cpuMs)),
+      git_cpu_ms: median(unchanged.map(({ gitMs }) => gitMs)),
+    }
+    console.log(JSON.stringify({ bench: 'apply/files', ...describeMachine(), files, ...figures }))
+    if (first.uploads === 0 || figures.uploads > 0 || figures.cpu_ms / files > perFile) process.exitCode = 1
+    perFile = figures.cpu_ms / files
+  }
+}
+
+await withStandalone(async (platform) => {
+  const token = platform.headers['authorization']?.replace('Bearer ', '')
+  const env = { ...process.env, CELERIAC_SERVER: platform.url, CELERIAC_API_TOKEN: token }
+  if (values.only !== 'files') await benchDags(platform, env)
+  if (values.only !== 'dags') await benchFiles(platform, env)
 })
