@@ -1,0 +1,2 @@
+name: dbt-shop
+edition: 2027

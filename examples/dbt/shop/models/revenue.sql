@@ -1,0 +1,3 @@
+select country, sum(amount) as revenue
+from {{ ref('orders') }}
+group by country

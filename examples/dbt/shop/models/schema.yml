@@ -1,0 +1,6 @@
+version: 2
+models:
+  - name: revenue
+    columns:
+      - name: country
+        data_tests: [unique, not_null]

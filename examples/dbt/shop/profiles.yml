@@ -1,0 +1,6 @@
+shop:
+  target: warehouse
+  outputs:
+    warehouse:
+      type: duckdb
+      path: "{{ env_var('SHOP_DATABASE') }}"
