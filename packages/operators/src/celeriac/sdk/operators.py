@@ -87,10 +87,10 @@ class Decorator:
             is_decorator=lambda value: value is operator or isinstance(value, Decorator),
             unwrap=lambda value: value.function if isinstance(value, Operator) else value,
         )
-        bundle = capture_code(target, self.files, decoration, (), graph.compilation, values)
         changes: list[str] = []
         wanted = {key: hints.resolve_hint(own[key].annotation, target) for key in values}
         arguments, types = ArgumentWriter(changes).write_call(name, values, wanted)
+        bundle = capture_code(target, self.files, decoration, (), graph.compilation, arguments)
         params = {
             "file": bundle.entry,
             "function": bundle.function,

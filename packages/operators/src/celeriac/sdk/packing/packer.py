@@ -271,8 +271,6 @@ def _looks_like_path(text: str, action: str) -> bool:
 def _list_texts(value: object) -> Iterator[str]:
     if isinstance(value, str) and len(value) <= LONGEST_PATH:
         yield re.sub(r"^[\w.-]+=", "", value)
-    elif isinstance(value, Path):
-        yield value.as_posix()
     elif isinstance(value, dict | list | tuple):
         for each in value.values() if isinstance(value, dict) else value:
             yield from _list_texts(each)
