@@ -119,3 +119,10 @@ def test_a_version_keeps_the_doubts_of_its_training(workspace, feature, code):
 def test_a_wrong_list_is_refused(workspace, names, params, message):
     with pytest.raises(InvalidParams, match=message):
         compare(workspace, stored(workspace, trips(20)), *names, params=params)
+
+
+def test_a_regression_among_classifiers_is_left_out_of_the_ranking(workspace):
+    table = stored(workspace, trips(80).eval("y = (delay > 1.5) * 1"))
+    result = compare(workspace, table, "linear_regression", "knn", x_cols=["wind"], pre_value="1", folds=2)
+    assert entries(result)["linear_regression"]["error"] == "it cannot do a classification"
+    assert [warning["code"] for warning in result.raw["warnings"]] == ["algorithm_not_ranked"]

@@ -53,7 +53,7 @@ test('a leaking winner does not replace a sound one, and is trained again withou
   expect(await platform.api.json('GET', '/api/v1/models/trips/route')).toMatchObject({
     primary: { version: 1 },
   })
-  await page.getByRole('button', { name: 'Train without delay' }).click()
+  await page.getByRole('button', { name: 'Leave out “delay”' }).click()
   await page.getByRole('link', { name: 'trips, version 3' }).click({ timeout: 120_000 })
   await page.getByRole('region', { name: 'Columns that matter' }).getByText('port', { exact: true }).waitFor()
   expect(await page.getByText('doubtful', { exact: true }).count()).toBe(1)
@@ -81,5 +81,5 @@ test('a trainer on the canvas prepares its columns with one click', async () => 
   await fix.waitFor()
   await fix.click()
   await fix.waitFor({ state: 'detached' })
-  await page.getByText('No problems').waitFor()
+  await page.getByText('One-hot encode', { exact: true }).first().waitFor()
 })

@@ -121,6 +121,7 @@ export const trainCommand: AddCommands = (program, cli) => {
       if (file !== undefined) await requireReadableFile(file)
       const { io } = cli
       const isGuided = file !== undefined || flags.algorithm === undefined
+      const isBrief = isGuided || Array.isArray(given.algorithm)
       const isPlain = flags.json !== true
       await withPlatform(flags, cli, async (client, isOnDemand) => {
         const dataset =
@@ -136,7 +137,7 @@ export const trainCommand: AddCommands = (program, cli) => {
           stringify: stringifyDecoded,
         })
         const watch = flags.watch === true || file !== undefined || (isOnDemand && isPlain)
-        const ended = await showSubmitted(client, task, cli, { ...flags, watch, isBrief: isGuided }, () =>
+        const ended = await showSubmitted(client, task, cli, { ...flags, watch, isBrief }, () =>
           saveDag(task, flags, cli),
         )
         if (isOnDemand && !watch) await followRun(client, task.run_id, cli, flags)

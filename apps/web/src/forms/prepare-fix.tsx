@@ -13,6 +13,7 @@ import { reachedFrom } from '../document/ports.ts'
 import { pickDataset } from '../learn/pick-dataset.ts'
 import { Button } from '../ui/button.tsx'
 import { Note } from '../ui/fault.tsx'
+import { Stack } from '../ui/page.tsx'
 import { FormScopeContext } from './form-scope.ts'
 
 const mostNames = 5
@@ -57,12 +58,14 @@ export function PrepareFix({
   }
   return (
     <Note>
-      <p>{t('prepare.why', { columns: listNames(found.refused.map(({ name }) => name)) })}</p>
-      <Button onPress={prepare}>{t('prepare.fix')}</Button>
-      <p>
-        {t('prepare.adds', { steps: planned.steps.map(({ algorithm }) => titleOf(algorithm)).join(', ') })}{' '}
-        {planned.leftOut.length > 0 && t('prepare.leftOut', { columns: listNames(planned.leftOut) })}
-      </p>
+      <Stack>
+        <p>{t('prepare.why', { columns: listNames(found.refused.map(({ name }) => name)) })}</p>
+        <Button onPress={prepare}>{t('prepare.fix')}</Button>
+        <p>
+          {t('prepare.adds', { steps: planned.steps.map(({ algorithm }) => titleOf(algorithm)).join(', ') })}{' '}
+          {planned.leftOut.length > 0 && t('prepare.leftOut', { columns: listNames(planned.leftOut) })}
+        </p>
+      </Stack>
     </Note>
   )
 }

@@ -20,7 +20,7 @@ export function Measures({ metrics, positive, baselineLabel }: MeasuresProps) {
   const { t } = useTranslation('models')
   const { number } = useFormats()
   const all = measuresOf(metrics)
-  const shown = Math.min(most, all.filter(([name]) => isKnownMeasure(name)).length || most)
+  const shown = Math.min(most, all.filter(([name]) => isKnownMeasure(name) && name !== 'ks').length || most)
   const list = (measures: typeof all) => (
     <dl className={styles['measures']}>
       {measures.map(([name, value]) => (

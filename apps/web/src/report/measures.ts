@@ -8,7 +8,6 @@ const known = [
   'macro_f1',
   'precision',
   'recall',
-  'ks',
   'ap',
   'log_loss',
   'r2',
@@ -17,6 +16,7 @@ const known = [
   'mape',
   'silhouette',
   'inertia',
+  'ks',
 ] as const
 export type KnownMeasure = (typeof known)[number]
 

@@ -3,7 +3,7 @@ import type { WarningCode } from '../errors/warning-codes.ts'
 import type { OperatorTask, TaskResult } from '../runs/run.ts'
 import { hiddenText } from '../values/sensitivity.ts'
 
-/** These warnings mean that a model's scores cannot be taken at face value. `serving/model_review.py` has the same list. */
+/** These warnings mean that a model's scores cannot be taken at face value. `drift/model_review.py` has the same list. */
 const doubtCodes: ReadonlySet<string> = new Set<WarningCode>([
   'leaking_feature',
   'no_better_than_baseline',

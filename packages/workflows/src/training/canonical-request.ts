@@ -21,13 +21,17 @@ export interface CanonicalRequest {
 export type GivenTrainBody = Omit<TrainBody, 'algorithm'> & { readonly algorithm: string | readonly string[] }
 
 /** A list of algorithms is short for `compare_models`. */
-const expandList = ({ algorithm, ...body }: GivenTrainBody): TrainBody =>
+const expandList = ({ algorithm, ...body }: GivenTrainBody, catalog: AlgorithmCatalog): TrainBody =>
   typeof algorithm === 'string'
     ? { ...body, algorithm }
-    : { ...body, algorithm: 'compare_models', params: { ...body.params, algorithms: [...algorithm] } }
+    : {
+        ...body,
+        algorithm: 'compare_models',
+        params: { ...body.params, algorithms: algorithm.map((name) => catalog.plainName(name)) },
+      }
 
 export function canonicalRequest(request: GivenTrainBody, algorithms: AlgorithmCatalog): CanonicalRequest {
-  const given = expandList(request)
+  const given = expandList(request, algorithms)
   const problems: ProblemView[] = []
   const words = new Map<string, string>()
   const paths = new Map<string, string>()

@@ -70,7 +70,7 @@ export function VersionsTable({ versions, chosen, onChoose }: VersionsTableProps
             ),
           align: 'end',
         })),
-        { title: t('deployed'), cell: (model) => <When at={model.created_at} />, width: '190px' },
+        { title: t('deployed'), cell: (model) => <When at={model.created_at} /> },
         { title: common('column.by'), cell: (model) => model.created_by ?? '–' },
       ]}
     />

@@ -14,6 +14,7 @@ from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
 from ..context import Context
+from ..drift.model_review import review_model
 from ..drift.reference import build_input_reference, build_score_reference
 from ..drift.score_histogram import Sampler
 from ..drift.spaced_rows import SpacedRows
@@ -29,7 +30,6 @@ from ..serving.declared_inputs import declare_inputs, merge_declared, observe_ga
 from ..serving.deployments import SAMPLE_CELLS, Deployment, write_deployment
 from ..serving.kept_tokens import find_kept_tokens
 from ..serving.model_preparation import read_raw_table, reading_steps
-from ..serving.model_review import review_model
 from ..steps.outside_files import watch_files
 from ..steps.probing import list_differences
 from ..storage.strict_json import dumps

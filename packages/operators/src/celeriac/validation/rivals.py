@@ -58,7 +58,11 @@ def _settle_task(ctx: Context, manifests: list[Manifest]) -> str:
         return str(ctx.params["task"])
     # A rating from 1 to 5 would be taken for classes, which would rule out the linear regression that was asked for.
     fixed = [each["algo_name"] for each in manifests if "task" not in each["params"]["properties"]]
-    if fixed == [LINEAR] and logical_type(source.schema.field(target).type) not in ("string", "boolean"):
+    if (
+        fixed == [LINEAR]
+        and ctx.params["pre_value"] is None
+        and logical_type(source.schema.field(target).type) not in ("string", "boolean")
+    ):
         return "regression"
     return guessed_task(source.read([target]), target)
 
@@ -73,4 +77,6 @@ def _create_trainer(ctx: Context, manifest: Manifest, own: dict[str, Any], task:
     params |= {canonical.get(name, name): value for name, value in own.items()}
     view = copy.copy(ctx)
     view.params = ctx.params | {"algorithm": manifest["algo_name"], "params": params}
+    if "pre_value" not in specs:
+        view.params["pre_value"] = None
     return Trainer(view)

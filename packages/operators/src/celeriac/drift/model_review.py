@@ -7,12 +7,12 @@ from typing import Any
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..context import Context
-from ..drift.score_histogram import Sampler
 from ..errors import ArtifactNotFound, InvalidInput
 from ..preparing.labelled_rows import with_label
+from ..serving.model_preparation import Preparation
 from ..tabular.columns import with_columns
 from ..validation.important_columns import SHUFFLED_ROWS, ImportantColumns, shuffle_columns, sum_importances
-from .model_preparation import Preparation
+from .score_histogram import Sampler
 
 # model-doubts.ts in core has the same list.
 DOUBT_CODES = ("leaking_feature", "no_better_than_baseline", "similar_labels", "leakage")
