@@ -26,7 +26,7 @@ export function ConnectPopup({ popup }: { readonly popup: Extract<Popup, { kind:
       for (const end of ends) {
         const fitOf = fitsWith(document, editor.host.algorithms(), endOf(end))
         for (const id of document.operators.keys()) {
-          const name = `${titles.operator(id)} ${id}`.toLowerCase()
+          const name = `${titles.distinct(id)} ${id}`.toLowerCase()
           if (id === end.operator || !words.every((word) => name.includes(word))) continue
           for (const other of portsOf(editor, document, id)) {
             const fit = fitOf(endOf(other))

@@ -12,6 +12,8 @@ export const scales = { least: 0.02, most: 2 } as const
 const legibleScale = 12 / 13
 /** Kept free around what is brought into view. */
 const margin = 18
+/** Further screen pixels, which keep an operator's buttons clear of the edge and of the link in the corner. */
+const buttonRoom = { x: 24, y: 36 }
 /** Screen pixels around a fitted graph. Detours and the buttons of the selected operator need the room at the sides. */
 const padding = { x: 48, y: 16 }
 
@@ -85,8 +87,13 @@ export function useGraphView(notes: readonly Point[]): GraphView {
       isFitted,
       reveal({ at: { x, y } }) {
         const { width, height } = operatorSize
-        const box = { left: x, top: y, right: x + width, bottom: y + height }
         const scale = flow.getZoom()
+        const box = {
+          left: x,
+          top: y,
+          right: x + width + buttonRoom.x / (stretch.x * scale),
+          bottom: y + height + buttonRoom.y / (stretch.y * scale),
+        }
         const view = seen()
         if (scale < 0.5) {
           void flow.setCenter((x + width / 2) * stretch.x, (y + height / 2) * stretch.y, { zoom: 0.8 })

@@ -2,7 +2,13 @@ import { useEffect, useRef, useState, type CSSProperties } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useWhyNot } from '../../api/session.ts'
 import { useSearchChange, useSearchState } from '../../app/search.ts'
-import { useEditor, useEditorState, type EditorHost, type Shown } from '../../canvas/editor-state.ts'
+import {
+  useEditor,
+  useEditorState,
+  useSelectedOperator,
+  type EditorHost,
+  type Shown,
+} from '../../canvas/editor-state.ts'
 import { EditorViews } from '../../canvas/editor-views.tsx'
 import { useKeys } from '../../canvas/keys.ts'
 import type { GraphView } from '../../graph/graph-view.ts'
@@ -68,6 +74,10 @@ export function EditorFrame(props: EditorFrameProps) {
   const [isFormAsked, setFormAsked] = useState(false)
   const [share, setShare] = useState(35)
   const form = useRef<HTMLElement>(null)
+  const selected = useSelectedOperator()?.id
+  useEffect(() => {
+    if (selected !== undefined) form.current?.scrollTo({ top: 0 })
+  }, [selected])
   const readOnly = useWhyNot('editor') ?? (lock.isOurs ? null : t('tab.other'))
   const fallbackName = saved.name ?? trials.kept.scratchName
   useEffect(() => editor.set({ fallbackName }), [editor, fallbackName])
