@@ -145,7 +145,8 @@ export const titleIn = (schema: JsonObject, language: string): string | null =>
 export function classifyDefault(schema: JsonObject): 'unset' | 'automatic' | 'all' | 'suitable' {
   const [, meaning] = /\b[Nn]ull\b:? (.+)/.exec(textIn(schema['description']) ?? '') ?? []
   if (meaning === undefined || /^(no|none|nothing|never)\b/.test(meaning)) return 'unset'
-  if (schema['x-columns'] !== true || shapeOf(schema) !== 'scalars') return 'automatic'
+  if (schema['x-columns'] !== true || shapeOf(schema) !== 'scalars')
+    return /^(all|every|only|train all)\b/.test(meaning) ? 'unset' : 'automatic'
   if (/^all( columns)?(\.| \()/.test(meaning)) return 'all'
   return /\b(all|every)\b/.test(meaning) ? 'suitable' : 'automatic'
 }

@@ -30,6 +30,7 @@ test.each([
 test.each([
   ['write_file', 'partition_by', 'unset'],
   ['write_sql', 'keys', 'unset'],
+  ['model_gbdt', 'weight_col', 'unset'],
   ['scale', 'exclude', 'unset'],
   ['scale', 'columns', 'suitable'],
   ['deduplicate', 'keys', 'all'],
