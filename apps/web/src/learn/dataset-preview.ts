@@ -3,20 +3,19 @@ import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import type { ColumnProfile } from '../report/sidecar.ts'
 
-/** As many rows as a scatter needs to say something; tables show the first of them. */
+/** The viewer shows these rows without asking a worker. */
 export const previewRows = 1_000
 
 export const useDatasetPreview = (id: number) => useRead(requests.previewDataset(id, { rows: previewRows }))
 
 type PreviewColumn = DatasetPreviewView['columns'][number]
 
-export const isNumeric = ({ type }: Pick<PreviewColumn, 'type'>): boolean =>
-  type === 'number' || type === 'integer'
+const isNumeric = ({ type }: Pick<PreviewColumn, 'type'>): boolean => type === 'number' || type === 'integer'
 
 /** Codes such as 1 and 2 are read one by one; a histogram would show gaps. */
 const mostCodes = 12
 
-export const isCode = ({ type, distinct }: Pick<PreviewColumn, 'type' | 'distinct'>): boolean =>
+const isCode = ({ type, distinct }: Pick<PreviewColumn, 'type' | 'distinct'>): boolean =>
   !isNumeric({ type }) || (type === 'integer' && distinct <= mostCodes)
 
 /** In the form of the outputs of runs, so that both are drawn alike. */

@@ -12,8 +12,6 @@ export interface Upload {
   readonly replaces?: number | undefined
   /** Refuses a replacement that removes a column or changes its type. */
   readonly keepsColumns?: boolean
-  /** The id that a new data set gets. Default: the next free one. */
-  readonly id?: number | undefined
 }
 
 export interface UploadOptions {
@@ -23,14 +21,13 @@ export interface UploadOptions {
 }
 
 export const uploadDataset = (
-  { file, name, rename, options = {}, replaces, keepsColumns, id }: Upload,
+  { file, name, rename, options = {}, replaces, keepsColumns }: Upload,
   { onProgress, signal }: UploadOptions,
 ): Promise<DatasetView> =>
   api.uploadDataset(
     file,
     {
       name: name === '' ? undefined : name,
-      id,
       ...queryOf(options),
       // As one object: names may hold a colon.
       ...(Object.keys(rename).length > 0 && { rename }),

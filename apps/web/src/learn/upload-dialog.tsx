@@ -52,8 +52,6 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
   const { replaces } = opened
   const [file, setFile] = useState(opened.file)
   const [name, setName] = useState(replaces?.name ?? (opened.file ? nameOfFile(opened.file) : ''))
-  const [id, setId] = useState('')
-  const isId = /^([1-9]\d*)?$/.test(id.trim())
   const [header, setHeader] = useState<readonly string[]>([])
   const [names, setNames] = useState<Readonly<Record<string, string>>>(replaces?.rename ?? {})
   const [options, setOptions] = useState(opened.options ?? textsOf(replaces?.reading?.options ?? []))
@@ -95,7 +93,6 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           options,
           replaces: replaces?.id,
           keepsColumns: changes === null,
-          id: Number(id) || undefined,
         },
         { onProgress: setShare, signal: controller.signal },
       )
@@ -123,7 +120,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           </Button>
           <Button
             look={changes === null ? 'main' : 'danger'}
-            isDisabled={file === null || !isId || isSending}
+            isDisabled={file === null || isSending}
             // The second click of a double click would confirm a warning that nobody has read.
             onClick={({ detail }) => detail < 2 && void send()}
           >
@@ -148,15 +145,6 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           </FileTrigger>
         </DropZone>
         {file !== null && <TextField label={common('column.name')} value={name} onChange={setName} />}
-        {file !== null && replaces === undefined && (
-          <TextField
-            label={common('column.id')}
-            hint={t('upload.idHint')}
-            value={id}
-            fault={isId ? null : t('upload.noId')}
-            onChange={setId}
-          />
-        )}
         {header.length > 0 && <RenameColumns columns={header} names={names} onChange={setNames} />}
         <ReadingFields options={options} onChange={setOptions} />
         {isSending && (

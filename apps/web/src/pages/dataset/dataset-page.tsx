@@ -21,7 +21,6 @@ import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Facts, Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { ColumnsTable } from './columns-table.tsx'
-import { Explore } from './explore.tsx'
 import { ReadingCard } from './reading-card.tsx'
 
 export function DatasetPage() {
@@ -110,15 +109,6 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
                 statistics={preview.data?.columns.map(profileOf) ?? []}
                 sampled={preview.data?.sampled_rows ?? 0}
               />
-            ),
-          },
-          {
-            id: 'explore',
-            title: t('page.explore'),
-            content: () => (
-              <Loaded from={preview}>
-                {(loaded) => <Explore total={dataset.rows ?? loaded.sampled_rows} preview={loaded} />}
-              </Loaded>
             ),
           },
           { id: 'files', title: t('page.files'), content: () => <Files files={files} /> },
