@@ -4,6 +4,7 @@ import type { GraphData, GraphOperator, GraphPort } from './graph-data.ts'
 
 /** These learn nothing from their rows, so their transform ports are drawn only once they are wired, in a form or in YAML. */
 const unfitted = new Set(['derive', 'replace_values', 'trim_text', 'split_column', 'flag_rows'])
+export const isUnfitted = (algoName: string): boolean => unfitted.has(shortName(algoName))
 
 /**
  * Marks the optional ports that have no edge, and draws inputs of different types in the order of their sources, so that
@@ -39,7 +40,7 @@ export function arrangePorts({ operators, edges }: GraphData): GraphOperator[] {
     )
     if (wiredTypes.size === inputs.length) inputs.sort((a, b) => (findSource(a) ?? 0) - (findSource(b) ?? 0))
     const isDrawn = ({ isSpare }: GraphPort): boolean =>
-      isSpare !== true || !unfitted.has(shortName(manifest?.algo_name ?? ''))
+      isSpare !== true || !isUnfitted(manifest?.algo_name ?? '')
     return { ...operator, inputs: inputs.filter(isDrawn), outputs: outputs.filter(isDrawn) }
   })
 }

@@ -2,6 +2,7 @@ import type { OperatorTaskView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../app/search.ts'
 import { useTitles } from '../canvas/titles.ts'
+import { isUnfitted } from '../graph/arrange-ports.ts'
 import { OutputView } from '../run/output/output-view.tsx'
 import { Note } from '../ui/fault.tsx'
 import { Tabs } from '../ui/tabs.tsx'
@@ -19,7 +20,7 @@ export function PortOutputs({ run, task }: { readonly run: string; readonly task
   const [first, second] = tabs
   if (first === undefined)
     return <Note>{t(task.items === undefined ? 'output.none' : 'output.ofItems')}</Note>
-  if (second === undefined) return first.content()
+  if (second === undefined || isUnfitted(task.algo_name)) return first.content()
   return (
     <Tabs
       label={t('output.port')}

@@ -57,7 +57,7 @@ export function FunctionList({ onInsert }: { readonly onInsert: (text: string) =
     )
     .filter(({ text, about }) => `${text} ${about}`.toLowerCase().includes(search.trim().toLowerCase()))
   return (
-    <div className={styles['functions']} role="group" aria-label={t('fields.functions')}>
+    <div className={styles['functions']} role="group" aria-label={t('code.functions')}>
       <input
         type="search"
         className={forms['input']}
@@ -66,7 +66,7 @@ export function FunctionList({ onInsert }: { readonly onInsert: (text: string) =
         value={search}
         onChange={({ target }) => setSearch(target.value)}
       />
-      <h3>{t('fields.functions')}</h3>
+      <h3>{t('code.functions')}</h3>
       {found.map(({ text, about }) => (
         <button key={text} type="button" onClick={() => onInsert(text)}>
           {text} <small>{about}</small>
