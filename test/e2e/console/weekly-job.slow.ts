@@ -1,0 +1,192 @@
+/** An analyst's job, from two files to a model that is trained every week, without SQL. */
+import type { Locator, Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { finalStates } from '../../support/api-client.ts'
+import { startBrowser } from '../../support/browser.ts'
+import { edgesOf, newestOf } from '../../support/editor.ts'
+import { Platform } from '../../support/platform.ts'
+import { openConsole, type Scene } from './scenarios/scene.ts'
+
+let scene: Scene
+
+beforeAll(async () => {
+  const platform = await Platform.create('embedded')
+  const [browser] = await Promise.all([startBrowser(), platform.start()])
+  scene = { platform, browser }
+})
+afterAll(async () => {
+  await scene?.browser.close()
+  await scene?.platform.destroy()
+})
+
+const toCsv = (header: string, length: number, row: (n: number) => unknown[]) =>
+  [header, ...Array.from({ length }, (_, n) => row(n).join())].join('\n')
+const files = {
+  flights: toCsv('hour,miles,route,tail,delay', 300, (n) => [
+    n % 17,
+    200 + ((n * 37) % 900),
+    ['EWR-ORD', 'JFK-LAX', 'JFK-ORD'][n % 3],
+    `N${n % 8}`,
+    n % 25 === 7 ? '' : (n % 17) + ((n * 7) % 13),
+  ]),
+  planes: toCsv('tail,seats,maker', 8, (n) => [
+    `N${n}`,
+    100 + 20 * n,
+    ['AIRBUS', 'AIRBUS INDUSTRIE', 'BOEING', ' BOEING '][n % 4],
+  ]),
+}
+
+/** Counts the clicks of somebody who uses the keyboard only to type values. */
+class Analyst {
+  clicks = 0
+  readonly page: Page
+  constructor(page: Page) {
+    this.page = page
+  }
+  async click(target: Locator) {
+    this.clicks += 1
+    await target.click()
+  }
+  press(name: string | RegExp, within: Locator | Page = this.page) {
+    return this.click(within.getByRole('button', { name, exact: true }))
+  }
+  field(name: string | RegExp, within: Locator | Page = this.page) {
+    return within.getByRole('combobox', { name }).or(within.getByRole('textbox', { name }))
+  }
+  async fill(field: Locator, text: string) {
+    await this.click(field)
+    await field.fill(text)
+  }
+  /** Needs no click, because the field has got the focus. */
+  type(name: string | RegExp, text: string) {
+    return this.field(name).and(this.page.locator(':focus')).fill(text)
+  }
+  async choose(name: string | RegExp, label: string) {
+    this.clicks += 2
+    await this.field(name).selectOption({ label })
+  }
+  open(name: string) {
+    return this.click(this.page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name }))
+  }
+  async add(name: string) {
+    await this.press(name, this.page.getByRole('region', { name: 'Operators', exact: true }))
+    await this.page.getByRole('region', { name: `Operator ${name}`, exact: true }).waitFor()
+  }
+  async useHeading(column: string, name: string) {
+    await this.page.getByRole('region', { name: 'Out: table' }).waitFor()
+    await this.press(`Actions for ${column}`)
+    await this.click(this.page.getByRole('menuitem', { name }))
+  }
+  async upload(name: string, text: string) {
+    const dialog = this.page.getByRole('dialog')
+    await this.open('Data sets')
+    await this.press('Upload')
+    // The button, the file and Open.
+    this.clicks += 3
+    await dialog
+      .locator('input[type=file]')
+      .setInputFiles({ name: `${name}.csv`, mimeType: 'text/csv', buffer: Buffer.from(text) })
+    await this.press('Upload', dialog)
+    await this.page.getByRole('heading', { name, level: 1 }).waitFor()
+  }
+}
+
+test('two files become a weekly model in at most 80 clicks', async () => {
+  const { api } = scene.platform
+  const console = await openConsole(scene)
+  const page = await console.goto('/')
+  await page.setViewportSize({ width: 1_280, height: 620 })
+  const analyst = new Analyst(page)
+  const dialog = page.getByRole('dialog')
+  const table = page.getByRole('region', { name: 'Out: table' })
+  const leadsWith = (hasText: RegExp) => table.getByRole('columnheader').first().filter({ hasText }).waitFor()
+
+  for (const [name, text] of Object.entries(files)) await analyst.upload(name, text)
+  await analyst.open('DAGs')
+  await analyst.press('New DAG')
+  for (const name of ['planes', 'flights']) {
+    await analyst.add('Read file')
+    await analyst.choose('Data set', name)
+  }
+  await analyst.add('Join')
+  await analyst.press(/^Join, right/)
+  await analyst.click(page.getByRole('option', { name: '(planes)' }))
+  await analyst.press(/^Add to Key/)
+  const prompt = page.getByRole('group', { name: /^Row Key/ }).getByText('Choose a column.')
+  expect(await prompt.getAttribute('data-tone')).toBe('idle')
+  await page.getByRole('button', { name: '1 to fill in', exact: true }).waitFor()
+  await analyst.type('Left column', 'tail')
+  await analyst.press('Preview')
+
+  await analyst.useHeading('maker', 'Trim text')
+  await leadsWith(/maker.*changed/)
+  await analyst.useHeading('maker', 'Replace values')
+  await analyst.type('Old value', 'AIRBUS INDUSTRIE')
+  await analyst.fill(analyst.field('New value'), 'AIRBUS')
+  await expect
+    .poll(async () => new Set(await table.locator('td:first-child').allTextContents()))
+    .toEqual(new Set(['AIRBUS', 'BOEING']))
+  const [rows, field] = await Promise.all(
+    [table, analyst.field('New value')].map((each) => each.boundingBox()),
+  )
+  expect(rows!.width).toBeGreaterThan(1_150)
+  expect(field!.y + field!.height).toBeLessThan(rows!.y)
+  expect(await page.getByRole('complementary', { name: 'Form' }).evaluate((form) => form.scrollTop)).toBe(0)
+  expect(await console.findings()).toEqual([])
+  await analyst.useHeading('route', 'Split column')
+  await leadsWith(/route_1.*new/)
+  await analyst.useHeading('delay', 'Filter rows')
+  await analyst.choose('Comparison', 'is not missing')
+  await analyst.useHeading('delay', 'Flag rows')
+  await analyst.type(/^Value/, '15')
+  await analyst.fill(analyst.field('New column'), 'late')
+  await leadsWith(/late.*new/)
+  await analyst.useHeading('delay', 'Remove column')
+  await table.waitFor()
+
+  await analyst.add('Compare models')
+  await analyst.fill(analyst.field('Label column'), 'late')
+  await analyst.press(/^Prepare/)
+  await analyst.add('Deploy model')
+  await analyst.fill(analyst.field('Model name'), 'late')
+  await analyst.press('Close the form')
+  await analyst.choose('Schedule', 'at set times')
+  await analyst.press(/Repeat/)
+  await analyst.click(page.getByRole('option', { name: 'every week' }))
+  await analyst.fill(page.getByLabel('Time of day'), '07:00')
+  await analyst.press('Publish')
+  await analyst.fill(analyst.field('Name', dialog), 'weekly')
+  await analyst.press('Publish', dialog)
+  await page.getByText('published as v1').waitFor()
+  await analyst.open('DAGs')
+  await analyst.press('Run weekly')
+  await page.waitForURL(/\/runs\/[^/]+$/)
+  const run = new URL(page.url()).pathname.split('/').at(-1)!
+  expect((await api.waitFor(run, finalStates)).state).toBe('succeeded')
+  expect(analyst.clicks).toBeLessThanOrEqual(80)
+
+  const published = await newestOf(api, 'weekly')
+  expect(published.source).not.toMatch(/expression|query/)
+  expect(published.source).toMatch(/0 7 \* \* (1|mon)/)
+  expect(edgesOf(published)).toContain('trim_text 0 → replace_values 0')
+  const { items } = await api.json('GET', '/api/v1/models?name=late')
+  // Requests must bring the joined columns. The served model repeats every step after the join.
+  expect(items[0].deployment.serving_check).toMatchObject({
+    status: 'warning',
+    findings: [{ operator_id: 'join' }],
+  })
+
+  // A heading of a stored output works too, by keyboard, in the middle of the DAG, and is undone in one step.
+  await console.goto(`/dags/weekly?run=${run}&operator=split_column`)
+  await page
+    .getByRole('columnheader')
+    .first()
+    .filter({ hasText: /route_1.*new/ })
+    .waitFor()
+  expect(await console.findings()).toEqual([])
+  await page.getByRole('button', { name: 'Actions for route_2' }).press('Enter')
+  await page.getByRole('menuitem', { name: 'Trim text' }).press('Enter')
+  await leadsWith(/route_2.*changed/)
+  await page.getByRole('button', { name: /^Undo/ }).click()
+  await page.getByText('published as v1').waitFor()
+})
