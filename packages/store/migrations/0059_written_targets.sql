@@ -1,4 +1,4 @@
--- compatible: adds a table that only the runs of DAGs with a last_value operator write, and a warning for data set writes.
+-- compatible: adds a column with a default, a table that only the runs of DAGs with a last_value operator write, and a warning for data set writes.
 CREATE TABLE "last_values" (
 	"run_id" uuid NOT NULL,
 	"ordinal" integer NOT NULL,
@@ -16,6 +16,7 @@ CREATE TABLE "last_values" (
 );
 ALTER TABLE "last_values" ADD CONSTRAINT "last_values_dag_id_dags_id_fk" FOREIGN KEY ("dag_id") REFERENCES "dags"("id") ON DELETE cascade ON UPDATE no action;
 CREATE INDEX "last_values_newest" ON "last_values" USING btree ("dag_id","operator_id","name","key","as_of","read_at");
+ALTER TABLE "dag_versions" ADD COLUMN "has_last_values" boolean DEFAULT false NOT NULL;
 
 CREATE FUNCTION repeated_due_at(p_run runs, p_attempt int) RETURNS timestamptz
 LANGUAGE sql STABLE
@@ -43,6 +44,10 @@ AS $$
 DECLARE
 	v_pair record;
 BEGIN
+	PERFORM FROM dag_versions v WHERE v.dag_id = NEW.dag_id AND v.version = NEW.dag_version AND v.has_last_values;
+	IF NOT FOUND THEN
+		RETURN NULL;
+	END IF;
 	FOR v_pair IN
 		SELECT (reader ->> 'ordinal')::int AS reader, reader #>> '{params,operator}' AS id, reader #>> '{params,name}' AS name,
 			jsonb_path_query_first(v.plan, '$.operators[*] ? (@.id == $operator).ordinal', reader -> 'params')::int AS source

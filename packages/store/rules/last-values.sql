@@ -29,6 +29,10 @@ AS $$
 DECLARE
 	v_pair record;
 BEGIN
+	PERFORM FROM dag_versions v WHERE v.dag_id = NEW.dag_id AND v.version = NEW.dag_version AND v.has_last_values;
+	IF NOT FOUND THEN
+		RETURN NULL;
+	END IF;
 	FOR v_pair IN
 		SELECT (reader ->> 'ordinal')::int AS reader, reader #>> '{params,operator}' AS id, reader #>> '{params,name}' AS name,
 			jsonb_path_query_first(v.plan, '$.operators[*] ? (@.id == $operator).ordinal', reader -> 'params')::int AS source

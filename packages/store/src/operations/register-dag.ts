@@ -4,6 +4,7 @@ import { and, eq, inArray, sql } from 'drizzle-orm'
 import {
   AppError,
   dagArchived,
+  lastValueAlgorithm,
   planFormatOf,
   type DagVersionRecord,
   type DocumentScheduleChange,
@@ -288,6 +289,7 @@ async function insertVersion(
       plan: sql`${plan.json}::jsonb`,
       operatorCount: dag.plan.operators.length,
       notify: dag.plan.notify ?? null,
+      hasLastValues: dag.plan.operators.some(({ algoName }) => algoName === lastValueAlgorithm),
       planFormat: planFormatOf(dag.plan),
       createdAt: sql`now()`,
     })

@@ -1,5 +1,6 @@
 import { sql } from 'drizzle-orm'
 import {
+  boolean,
   check,
   index,
   integer,
@@ -76,6 +77,8 @@ export const dagVersions = pgTable(
     operatorCount: integer('operator_count').notNull(),
     /** A copy of that part of the plan, which the triggers on `runs` read without unpacking the plan. */
     notify: jsonb('notify').$type<NotificationRules>(),
+    /** The trigger `run_left_values` unpacks the plan only if it has a `last_value` operator. */
+    hasLastValues: boolean('has_last_values').notNull().default(false),
     /** What a scheduler must know to run the plan; see `planFormatOf`. Null: a release before 0.3 registered it. */
     planFormat: smallint('plan_format'),
     contentHash: text('content_hash').notNull(),
