@@ -151,9 +151,9 @@ export class SimPublisher {
 
 /** Throws BROKER_MESSAGE_TOO_LARGE. */
 export function assertPublishable(messages: readonly OutgoingMessage[]): void {
-  const large = messages.find(({ body }) => body.byteLength > maxMessageBytes)
+  const large = messages.find(({ body, maxBytes = maxMessageBytes }) => body.byteLength > maxBytes)
   if (large !== undefined)
     throw new AppError('BROKER_MESSAGE_TOO_LARGE', 'the message is too large', {
-      details: { bytes: large.body.byteLength, limit: maxMessageBytes },
+      details: { bytes: large.body.byteLength, limit: large.maxBytes ?? maxMessageBytes },
     })
 }

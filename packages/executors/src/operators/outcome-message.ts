@@ -1,3 +1,4 @@
+import { refusalOf } from '@celeriac/broker'
 import { encodeOutcome, type AttemptRunner } from '@celeriac/contracts/messages'
 import { maxMessageBytes, type AttemptOutcome, type OutgoingMessage } from '@celeriac/core'
 import { failedForGood, type Answer } from './read-attempt.ts'
@@ -29,6 +30,16 @@ export function outcomeMessage(
   return message.body.byteLength <= (message.maxBytes ?? maxMessageBytes)
     ? message
     : encode(shortened(outcome))
+}
+
+/** A broker may be set up to refuse a result with long lists. This failure then ends the attempt in its place. */
+export function explainRefusal(message: OutgoingMessage): AttemptOutcome | null {
+  const refusal = refusalOf(message)
+  if (refusal === null || message.body.byteLength <= maxMessageBytes) return null
+  return failedForGood({
+    code: 'TASK_MALFORMED_RESULT',
+    message: `the broker refused the result of ${message.body.byteLength} bytes (${refusal}); raise its size limit, or repeat over a shorter list`,
+  })
 }
 
 function shortened(outcome: AttemptOutcome): AttemptOutcome {

@@ -16,7 +16,7 @@ import {
 } from '@celeriac/core'
 import { ReceivedTask, returnUnspent, type WorkerNode } from '@celeriac/queue/worker'
 import { activeTracer, startRunSpan } from '@celeriac/runtime'
-import { endOf, outcomeMessage, pollNoteOf } from './outcome-message.ts'
+import { endOf, explainRefusal, outcomeMessage, pollNoteOf } from './outcome-message.ts'
 import { failedForGood, type Answer, type AttemptCall } from './read-attempt.ts'
 
 /** Where the output of attempts goes. @internal */
@@ -258,6 +258,8 @@ export class RunningAttempt extends ReceivedTask {
     const message = outcomeMessage(answer, this, outcome)
     // mutation point: result-acked-first (this.deliveries)
     const report = await publisher.deliver(message, about)
+    const failure = report === 'unroutable' ? explainRefusal(message) : null
+    if (failure !== null) return this.#tell(answer, failure)
     if (report === 'unroutable')
       logger.warn(
         { ...about, reply_to: answer.replyTo },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { maxMessageBytes } from '@celeriac/core'
+import { maxItemListsBytes, maxMessageBytes } from '@celeriac/core'
 import {
   bytes,
   collect,
@@ -90,6 +90,17 @@ export function exercisePublishing(use: () => BrokerTest): void {
     expect(await broker.publish([largest])).toEqual(['confirmed'])
     const [received] = await takeAll(broker, queue, 1)
     expect(Buffer.compare(received!.body, largest.body)).toBe(0)
+  })
+
+  test('carries a result with the longest lists of items', async () => {
+    const { topology, connect } = use()
+    const [broker, queue] = [await connect(), topology.celeryQueue]
+    const body = new Uint8Array(maxItemListsBytes + maxMessageBytes).fill(7)
+    expect(await broker.publish([{ ...toQueue(queue, ''), body, maxBytes: body.length }])).toEqual([
+      'confirmed',
+    ])
+    const [received] = await takeAll(broker, queue, 1)
+    expect(Buffer.compare(received!.body, body)).toBe(0)
   })
 
   test('carries all properties and headers to the consumer', async () => {
