@@ -78,7 +78,8 @@ def joins(r):
 
 
 def table_items(_):
-    count, width = (20_000, 75) if IS_FULL else (300, 4_000)
+    # Both lists exceed the usual limits of a message and of a frame.
+    count, width = (20_000, 75) if IS_FULL else (12, 90_000)
 
     def list_files(rows, length):
         return ops.sql(
@@ -87,15 +88,15 @@ def table_items(_):
 
     @dag
     def listed():
-        measure(item).for_each(extend(item).for_each(list_files(3, 90_000)))
+        if IS_FULL:
+            measure(item).for_each(extend(item).for_each(list_files(3, 90_000)))
         wait.duration(0.01).for_each(list_files(count, width))
 
     run = compare_with_run(listed)
-    compare(
-        "items of tables",
-        [str([90_004] * 3), str(count)],
-        [str(run.values("measure")["result"]), str(run.values("wait")["items"])],
-    )
+    compare("items of a table", [str(count)], [str(run.values("wait")["items"])])
+    if IS_FULL:
+        lengths = run.values("measure")["result"]
+        compare("items of items", [str([90_004] * 3)], [str(lengths)])
 
 
 def last_values(r):
@@ -108,9 +109,11 @@ def last_values(r):
 
     compare_with_run(counted, {"step": first})
     # The runs queue up, so each must read its value when it starts.
-    runs = [client.run(counted, each) for each in ({"step": 0}, {}, {"key": "b"}, {})]
+    cases = [({"step": 0}, first), ({}, first), ({"key": "b"}, 0), ({}, first + 1)]
+    cases = cases if IS_FULL else cases[:1]
+    runs = [client.run(counted, parameters) for parameters, _ in cases]
     compare(
         "last values",
-        [repr(each) for each in (first, first, 0, first + 1)],
+        [repr(expected) for _, expected in cases],
         [repr(run.wait(progress=False).values("last_value")["result"]) for run in runs],
     )
