@@ -232,6 +232,11 @@ a long decimal beside printed floats:
   text: "amount,share\n12345678901234.5678,0.10000000000000001\n2.5,0.30000000000000004\n"
   table: { amount: [float, 12345678901234.568, 2.5], share: [float, 0.1, 0.30000000000000004] }
   doubts: [codes]
+a long whole decimal beside floats that were printed with a tie:
+  text: "amount,share\n12345678901234567.00,600.00003051757812\n2.5,600.00003051757813\n"
+  table:
+    { amount: [float, 1.2345678901234568e+16, 2.5], share: [float, 600.0000305175781, 600.0000305175781] }
+  doubts: [codes]
 declared types:
   text: "agent,paid,n\n007,yes,1\n+8.0,N,2\n"
   options: { types: { agent: int, paid: bool, n: string } }

@@ -223,3 +223,10 @@ def test_a_wait_for_an_answer_goes_on_unless_it_cannot_come(call, given, ending)
 
 def test_the_expected_answer_ends_a_wait_and_becomes_its_values(call):
     assert call(answer(200, '{"job": {"state": "done"}}'), **JOB)["values"]["job"] == {"state": "done"}
+
+
+def test_a_wait_compares_a_long_decimal_as_a_float(call):
+    given = answer(200, '{"done": 0.33333333333333333333}')
+    assert call(given, algorithm="wait_http", expect={"done": 1 / 3})["warnings"][0]["code"] == "value_rounded"
+    with pytest.raises(NotYet):
+        call(given, algorithm="wait_http", expect={"done": 1})

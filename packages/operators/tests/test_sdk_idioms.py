@@ -210,12 +210,35 @@ def test_every_operator_that_rounds_a_decimal_warns(amount, is_rounded):
         ops.append(exact, ops.sql(query="SELECT 0.5::DOUBLE AS amount"))
         ops.derive(exact, expressions=[{"name": "same", "expression": "amount"}])
         ops.replace_values(exact, column="amount", replacements=[{"from": 1, "to": 2}])
+        ops.filter(exact, expression="amount > 1")
+        ops.filter(exact, conditions=[{"column": "amount", "op": "in", "value": [1, 1.5]}])
+        ops.cast(exact, types={"amount": "float"})
+        ops.fill_missing(ops.sql(exact, query="SELECT * FROM t1 UNION ALL SELECT NULL"), strategy="max")
         return_decimal(amount)
         report_decimal(amount)
 
     operators = {name: each for name, each in rounded.test().operators.items() if not name.startswith("sql")}
     warned = {name: amount in str(each.get("warnings")) for name, each in operators.items()}
     assert warned == dict.fromkeys(operators, is_rounded)
+
+
+def test_a_decimal_is_filled_in_as_written():
+    @dag
+    def filled():
+        ops.fill_missing(ops.sql(query="SELECT unnest([0.1, NULL])::DECIMAL(38, 18) AS share"), strategy="max")
+
+    assert filled.test().output("fill_missing").to_arrow()["share"].to_pylist() == [Decimal("0.1")] * 2
+
+
+@pytest.mark.parametrize(
+    ("name", "start", "row", "end"),
+    [("a.csv", "n\n", "%s\n", ""), ("a.jsonl", "", '{"n": %s}\n', ""), ("a.json", "[", '{"n": %s},', '{"n": 1}]')],
+)
+def test_a_rounded_decimal_is_found_late_in_a_file(tmp_path, name, start, row, end):
+    cells = [*(f"{index}.500000000000000000" for index in range(1_500)), "12345678901234.5678"]
+    (path := tmp_path / name).write_text(start + "".join(row % cell for cell in cells) + end)
+    run = dag(name="late")(lambda: ops.read_file(path=str(path))).test()
+    assert cells[-1] in str(run.operators["read_file"]["warnings"])
 
 
 def test_the_airflow_guide_runs(tmp_path):

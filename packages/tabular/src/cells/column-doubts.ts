@@ -48,7 +48,7 @@ export function columnDoubts(
           tokenAsWord(survey) ??
           wordAsToken(survey, table))
         : otherNumber(survey, table)
-    const lines = [survey.tokens, ...survey.tallies.map(({ examples }) => examples)]
+    const lines = [survey.tokens, survey.rounded, ...survey.tallies.map(({ examples }) => examples)]
     return [found, findOtherCase(survey)]
       .filter((each) => each !== null)
       .map((each) => ({
@@ -58,14 +58,6 @@ export function columnDoubts(
         message: `${shownName(each.value)} ${each.message}`,
       }))
   })
-}
-
-/** A float that was printed with many digits loses nothing. */
-function isRounded(text: string): boolean {
-  const [, whole, places] = /^[-+]?(\d{1,20})[.,](\d{0,60}[1-9])0*$/.exec(text) ?? []
-  if (places === undefined || text.length <= 16) return false
-  const digits = `${whole}.${places}`
-  return digits !== String(Number(digits)) && digits !== Number(digits).toFixed(places.length)
 }
 
 function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table): Finding | null {
@@ -78,8 +70,8 @@ function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table)
       message: 'was read as a number with an exponent, but may be a code',
       choices: [[option('types', `${survey.name}:string`)]],
     }
-  const long = examples.find(isRounded)
-  if (long !== undefined && survey.declared === undefined)
+  const [long] = survey.rounded.keys()
+  if (long !== undefined)
     return {
       code: 'codes',
       value: long,

@@ -4,6 +4,10 @@ import { cellReader, type CellReader, type Notation } from './notation.ts'
 
 const mostExamples = 40
 const longestExample = 80
+/** A float keeps every decimal with so many characters. */
+export const longestExact = 16
+/** A column with so many different longer numbers, none of them rounded, was printed from floats. */
+const mostExact = 200
 
 /** How many cells have one form, and the first different ones with their lines. */
 interface Tally {
@@ -30,6 +34,9 @@ export class ColumnSurvey {
   readonly tokens = new Map<string, number>()
   /** The first cell with blanks around it that no quotes vouch for. */
   padded: string | null = null
+  /** The first number that loses digits as a float, with its line. */
+  readonly rounded = new Map<string, number>()
+  readonly #exact = new Set<string>()
   readonly #nullTokens: ReadonlySet<string>
   readonly #longestToken: number
   readonly #read: CellReader
@@ -58,6 +65,11 @@ export class ColumnSurvey {
     counter.count++
     if (needsExamples(counter)) remember(counter, bare(cell), line)
     return counter
+  }
+
+  /** While this is true, `add` must get every number longer than `longestExact`. Once it is false, it stays false. */
+  get needsLongNumbers(): boolean {
+    return this.#exact.size < mostExact && this.rounded.size === 0 && this.declared === undefined
   }
 
   get type(): ColumnType {
@@ -98,9 +110,17 @@ export class ColumnSurvey {
     if (this.declared === 'string') return this.#declaredText
     const plain = this.#read(text)
     const form = plain === null ? 'text' : formOf(plain)
+    if (form === 'number' && text.length > longestExact) this.#checkDigits(text, plain ?? text, line)
     if (plain !== text) this.#isRespelled = true
     if (this.#last?.form !== form) this.#last = this.#tallyOf(form)
     return this.#last ?? null
+  }
+
+  #checkDigits(text: string, plain: string, line: number): void {
+    if (!this.needsLongNumbers || !/[^0]/.test(text.slice(longestExact))) return
+    const start = Buffer.from(text.slice(0, longestExample)).toString()
+    if (isRounded(plain)) this.rounded.set(start, line)
+    else this.#exact.add(start)
   }
 
   #tallyOf(form: CellForm): Tally | undefined {
@@ -111,6 +131,17 @@ export class ColumnSurvey {
     this.tallies.push({ form, count: 0, examples: new Map() })
     return this.tallies.at(-1)
   }
+}
+
+/** A float that was printed with many digits loses nothing, whichever way its last digit was rounded. */
+function isRounded(plain: string): boolean {
+  const [, whole, places = ''] = /^[-+]?(\d{1,20})\.(\d{0,60}[1-9])?0*$/.exec(plain) ?? []
+  if (whole === undefined) return false
+  const digits = `${whole}.${places}`
+  const float = Number(digits)
+  if (digits === String(float) || (places === '' ? whole : digits) === float.toFixed(places.length))
+    return false
+  return float.toFixed(100).replace(/0+$/, '') !== `${digits}5`
 }
 
 function remember({ examples }: Tally, text: string, line: number): void {

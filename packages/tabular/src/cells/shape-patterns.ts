@@ -3,6 +3,7 @@
  * cells of its shape. It never matches a cell of another form, and has only one way to match, so a failure is quick.
  */
 import { shapes } from './cell-shape.ts'
+import { longestExact } from './column-survey.ts'
 
 const integer = String.raw`-?(?:[1-9]\d{0,17}|0)`
 const date = String.raw`\d\d\d\d-(?:(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])|(?:0[13-9]|1[0-2])-(?:29|30)|(?:0[13578]|1[02])-31)`
@@ -19,10 +20,16 @@ export const escapeBytes = (text: string): string =>
     .replaceAll(/\W/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
 
 /** `ends` lists the bytes that end the cell, as in a character class. Returns null if the shape has no pattern there. */
-export function writeShapePattern(shape: number, decimalSign: string, ends: string): string | null {
+export function writeShapePattern(
+  shape: number,
+  decimalSign: string,
+  ends: string,
+  skipsLongNumbers: boolean,
+): string | null {
   if (shape === shapes.integer) return integer
+  const bound = skipsLongNumbers ? `(?![^${ends}]{${longestExact + 1}})` : ''
   if (shape === shapes.decimal && !new RegExp(`[${ends}]`).test(decimalSign))
-    return String.raw`${integer}${escapeBytes(decimalSign)}\d+(?:[eE][+-]?\d\d?)?`
+    return String.raw`${bound}${integer}${escapeBytes(decimalSign)}\d+(?:[eE][+-]?\d\d?)?`
   if (shape === shapes.date) return date
   if (shape === shapes.datetime) return datetime
   if (shape === shapes.zoned) return `${datetime}(?:Z|[+-]${clock})`

@@ -22,6 +22,7 @@ interface Sample {
   /** The quote, the empty text or both, as the cells with those shapes had them. */
   readonly quotes: Set<string>
   readonly values: Map<string, Counter>
+  needsLongNumbers?: boolean
 }
 
 interface Compiled {
@@ -79,11 +80,12 @@ export class RowPattern {
     return false
   }
 
-  /** Every cell of this shape only raises the counter. */
-  noteShape(column: number, shape: number, counter: Counter): void {
-    const { shapes, quotes } = this.#sampleOf(column)
-    shapes.set(shape, counter)
-    quotes.add(this.#quoteOf(column))
+  /** Every cell of this shape only raises the counter, except for long numbers while the survey needs them. */
+  noteShape(column: number, shape: number, counter: Counter, needsLongNumbers: boolean): void {
+    const sample = this.#sampleOf(column)
+    sample.shapes.set(shape, counter)
+    sample.quotes.add(this.#quoteOf(column))
+    sample.needsLongNumbers = needsLongNumbers
   }
 
   /** The cell that the scanner holds only raises the counter when it occurs again. */
@@ -172,10 +174,10 @@ export class RowPattern {
   }
 
   /** No cell matches two of these patterns. Otherwise a row could take exponential time to fail. */
-  #listCells({ shapes, quotes, values }: Sample): (readonly [string, Counter])[] {
+  #listCells({ shapes, quotes, values, needsLongNumbers = true }: Sample): (readonly [string, Counter])[] {
     const byShape = [...shapes].flatMap(([shape, counter]) =>
       [...quotes].flatMap((quote) => {
-        const pattern = this.#writeShape(shape, quote)
+        const pattern = this.#writeShape(shape, quote, needsLongNumbers)
         return pattern === null ? [] : [[pattern, counter] as const]
       }),
     )
@@ -185,9 +187,9 @@ export class RowPattern {
     return [...byShape, ...byValue]
   }
 
-  #writeShape(shape: number, quote: string): string | null {
+  #writeShape(shape: number, quote: string, skipsLongNumbers: boolean): string | null {
     const ends = String.raw`\r\n${this.#quote}${quote === '' ? escapeBytes(this.#delimiter) : ''}`
-    const pattern = writeShapePattern(shape, this.#notation.decimal, ends)
+    const pattern = writeShapePattern(shape, this.#notation.decimal, ends, skipsLongNumbers)
     if (pattern === null) return null
     const tokens = this.#notation.nullTokens.filter((token) => matchesCell(pattern, token)).map(escapeBytes)
     return quote + (tokens.length === 0 ? '' : `(?!(?:${tokens.join('|')})[${ends}])`) + pattern + quote

@@ -3,7 +3,7 @@
  * bytes as an earlier one, or with a shape that needs no more examples, only raises the counter that the earlier one raised.
  */
 import { shapeCount, shapes } from '../cells/cell-shape.ts'
-import { needsExamples, type ColumnSurvey, type Counter } from '../cells/column-survey.ts'
+import { longestExact, needsExamples, type ColumnSurvey, type Counter } from '../cells/column-survey.ts'
 import type { LineProblem } from '../problems/line-problem.ts'
 import { misfit } from './csv-problems.ts'
 import type { RowPattern } from './row-pattern.ts'
@@ -39,11 +39,12 @@ export class ScannedSurvey {
     const width = found.length
     const sample = this.#pattern.startRow() ? this.#pattern : null
     for (let column = 0; column < width; column++) {
-      const shape = found[column] ?? shapes.unknown
+      let shape = found[column] ?? shapes.unknown
+      if (shape === shapes.decimal && this.#mayBeRounded(column)) shape = shapes.unknown
       const known = byShape[column * shapeCount + shape] ?? null
       if (known !== null) {
         known.count++
-        sample?.noteShape(column, shape, known)
+        sample?.noteShape(column, shape, known, this.#surveys[column]?.needsLongNumbers === true)
       } else {
         const counter = this.#addValue(column, line, problems)
         if (counter !== null) sample?.noteValue(column, counter)
@@ -51,6 +52,12 @@ export class ScannedSurvey {
           byShape[column * shapeCount + shape] = counter
       }
     }
+  }
+
+  #mayBeRounded(column: number): boolean {
+    const { starts, ends } = this.#scanner
+    const length = (ends[column] ?? 0) - (starts[column] ?? 0)
+    return length > longestExact && this.#surveys[column]?.needsLongNumbers === true
   }
 
   #addValue(column: number, line: number, problems: LineProblem[]): Counter | null {

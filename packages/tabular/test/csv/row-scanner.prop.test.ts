@@ -67,6 +67,16 @@ test('longer files also have them with and without the row pattern', async () =>
   expect(matched).toBeGreaterThan(2_000)
 })
 
+test.each(['.5', '.500000000000000000'])(
+  'a rounded decimal is found after many that end in %s',
+  async (end) => {
+    const rows = Array.from({ length: 5_000 }, (_, row) => `${row},${row}${end}\n`).join('')
+    const bytes = Buffer.from(`id,amount\n${rows}1,12345678901234.5678\n${rows}`)
+    const found = await check({ bytes, options: {}, cuts: [bytes.length] }, RowScanner)
+    expect(JSON.stringify(found)).toMatch(/"value":"12345678901234\.5678".*"line":5002/)
+  },
+)
+
 test('cells of one shape have one form, and their plain text differs at most in the decimal sign', () => {
   const random = seededRandom(1)
   const readers = (

@@ -9,6 +9,7 @@ from typing import Any
 import pyarrow as pa
 
 from ..context import Context
+from ..preparing.fitting import warn_of_rounding
 from ..table_output import can_stream, write_transformed
 from ..tabular.columns import is_numeric, is_text, logical_type, require, with_columns
 from ..transforms.cast import Cast, words
@@ -20,6 +21,7 @@ def run(ctx: Context) -> None:
     shape, types = source.schema.empty_table(), settings.pop("types")
     require(shape, types)
     specs = [column_spec(ctx, shape.field(name), wanted) for name, wanted in types.items()]
+    warn_of_rounding(ctx, [spec["name"] for spec in specs if spec["to"] == "float"], "compute")
     transform = Cast({"columns": specs, **settings})
     step = ctx.write_transform("cast", transform, {"fitted_on": source.uri, "params": ctx.params})
     if can_stream(source, transform):

@@ -9,16 +9,28 @@ import pyarrow as pa
 
 from ..context import Context
 from ..preparing.column_reader import ColumnReader
-from ..preparing.fitting import fit_or_apply
+from ..preparing.fitting import fit_or_apply, warn_of_rounding
 from ..tabular.columns import require
 from ..transforms import FillMissing
-from ..transforms.fill_missing import Measure
+from ..transforms.fill_missing import Measure, known_tokens
 
 
 def run(ctx: Context) -> None:
-    before = sum(column["nulls"] for column in ctx.table(0).sidecar["columns"])
-    fit_or_apply(ctx, fit, fits_by_column=True)
-    ctx.metric("missing_before", before)
+    nulls = {column["name"]: column["nulls"] for column in ctx.table(0).sidecar["columns"]}
+    transform = fit_or_apply(ctx, fit, fits_by_column=True)
+    if transform.kind == FillMissing.kind:  # A wired transform may be of any kind.
+        warn_of_rounding(ctx, list_read_as_floats(transform.state, nulls), "fill")
+    ctx.metric("missing_before", sum(nulls.values()))
+
+
+def list_read_as_floats(state: dict[str, Any], nulls: dict[str, int]) -> list[str]:
+    """The columns that are compared with numeric tokens, or filled with a statistic of their own cells."""
+    has_tokens = bool(known_tokens(pa.float64(), state["tokens"]))
+    return [
+        spec["name"]
+        for spec in state["columns"]
+        if has_tokens or (nulls.get(spec["name"]) and spec["strategy"] not in ("drop", "constant"))
+    ]
 
 
 def fit(ctx: Context, table: pa.Table, measure: Measure | None = None) -> FillMissing:

@@ -11,6 +11,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..context import Context
+from ..preparing.fitting import warn_of_rounding
 from ..runtime.compat import parse_datetime
 from ..sql.evaluation import evaluate, input_types
 from ..sql.expression import parse
@@ -33,12 +34,22 @@ def run(ctx: Context) -> None:
     source = ctx.table(0)
     chunks = [chunk for batch in read_deciding(ctx) for chunk in choose_rows(ctx, batch).chunks]
     keep = pa.chunked_array(chunks, pa.bool_()).fill_null(False).combine_chunks()
+    warn_of_rounding(ctx, list_compared_as_floats(ctx), "compare")
     ctx.progress(1, 2, "writing", at_once=True)
     write_masked(ctx, 0, pa.chunked_array([keep]))
     ctx.metric("rows", keep.true_count)
     ctx.progress(2, 2, "written")
     ctx.metric("rows_dropped", source.rows - keep.true_count)
     ctx.metric("dropped_for_missing", sum(chunk.null_count for chunk in chunks))
+
+
+def list_compared_as_floats(ctx: Context) -> list[str]:
+    names = [] if ctx.params["expression"] is None else list(parse(ctx.params["expression"]).columns)
+    for each in ctx.params["conditions"] or []:
+        values = each["value"] if each["op"] in ("in", "not_in") else [each.get("value")]
+        if any(isinstance(value, float) for value in values):
+            names.append(each["column"])
+    return names
 
 
 def read_deciding(ctx: Context) -> Iterable[pa.Table]:

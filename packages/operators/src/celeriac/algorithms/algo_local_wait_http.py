@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import urllib.request
+from decimal import Decimal
 from http import HTTPStatus
 from typing import Any
 
@@ -39,7 +40,9 @@ def run(ctx: Context) -> None:
         found = _pick(body, key)
         if isinstance(found, (dict, list)):
             return f"{answer}; {key} is no single value"
-        shown = "missing" if found is _MISSING else found if isinstance(found, str) else json.dumps(found)
+        shown = (
+            "missing" if found is _MISSING else found if isinstance(found, str) else json.dumps(found, default=float)
+        )
         return f"{answer}; {key} is {connection.redact(shown)[:80]}"
 
     for key, unwanted in ctx.params["fail_on"].items():
@@ -69,4 +72,5 @@ def _pick(body: Any, key: str) -> Any:
 
 
 def _matches(found: object, wanted: object) -> bool:
+    found = float(found) if isinstance(found, Decimal) else found  # The document holds a float too.
     return found in wanted if isinstance(wanted, list) else found == wanted

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import TypeVar, cast
 
 import pyarrow as pa
@@ -42,8 +42,8 @@ def fit_or_apply(
     table = ColumnReader(source) if is_unread else source.read(source.schema.names)
     found, uri = fitted_or_wired(ctx, lambda: fit(ctx, with_label(table, ctx.params.get("y_col"))))
     transform = cast(Fitted, found)
-    if transform.kind == "derive":
-        _warn_of_rounded_inputs(ctx, transform)
+    if transform.kind == "derive":  # Expressions compute with floats, because a served model gets nothing else.
+        warn_of_rounding(ctx, transform.columns, "compute")
     ctx.progress(1, 3, "transforming", at_once=True)
     if is_unread and can_stream(source, transform):
         ctx.metric("rows", write_transformed(ctx, transform, uri)["rows"])
@@ -65,12 +65,14 @@ def fit_or_apply(
     return transform
 
 
-def _warn_of_rounded_inputs(ctx: Context, transform: Transform) -> None:
-    """Expressions compute with floats, because a served model gets nothing else."""
-    source, names = ctx.table(0), transform.columns
+def warn_of_rounding(ctx: Context, names: Collection[str], verb: str) -> None:
+    """Warns of the decimals that lose digits, among the columns of input 0 that the operator treats as floats."""
+    source = ctx.table(0)
     for name in (field.name for field in source.schema if is_long_decimal(field.type) and field.name in names):
-        if loss := describe_rounding(name, source.read([name]).column(0)):
-            ctx.warn("value_rounded", f"{loss}; to compute with every digit, use the sql operator")
+        for batch in source.batches([name]):
+            if loss := describe_rounding(name, batch.column(0)):
+                ctx.warn("value_rounded", f"{loss}; to {verb} with every digit, use the sql operator")
+                break
 
 
 def fitted_or_wired(ctx: Context, fit: Callable[[], Transform]) -> tuple[Transform, str]:

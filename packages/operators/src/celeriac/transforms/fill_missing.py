@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import datetime
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from decimal import Decimal
 from typing import Any
 
 import numpy as np
@@ -237,6 +239,9 @@ def scalar(name: str, value: Any, kind: pa.DataType) -> pa.Scalar:
         if pa.types.is_integer(kind):
             return pa.scalar(int(value), kind) if float(value).is_integer() else pa.scalar(float(value))
         if pa.types.is_decimal(kind):
+            # A cast would make 0.100000000000000006 of 0.1, so it only rounds a value with too many places.
+            with contextlib.suppress(pa.ArrowInvalid):
+                return pa.scalar(Decimal(repr(float(value))), kind)
             return pa.scalar(float(value)).cast(kind)
         return pa.scalar(float(value), kind)
     except (ValueError, TypeError, OverflowError, pa.ArrowInvalid) as problem:

@@ -55,7 +55,7 @@ def find_column_doubts(surveys: dict[str, ColumnSurvey], options: CsvOptions, de
 
 
 def _place(found: _Finding, name: str, survey: ColumnSurvey) -> Doubt:
-    lines = [survey.words, *(tally.examples for tally in survey.tallies.values())]
+    lines = [survey.words, survey.rounded, *(tally.examples for tally in survey.tallies.values())]
     line = next(seen[found.value] for seen in lines if found.value in seen)
     message = f"column {show(name)}, line {line}: {show(found.value)} {found.message}"
     return Doubt(found.code, message, found.choices, name)
@@ -83,19 +83,10 @@ def _find_code(name: str, survey: ColumnSurvey) -> _Finding | None:
     if code := next((text for text in examples if re.fullmatch(r"[0-9]{2,}[eE][0-9]+", text)), None):
         message = "was read as a number with an exponent, but may be a code"
         return _Finding("codes", code, message, [{"types": {name: "string"}}])
-    if long := next(filter(_is_rounded, examples), None):
+    if long := next(iter(survey.rounded), None):
         message = "has more digits than a float keeps, and was rounded"
         return _Finding("codes", long, message, [{"types": {name: "string"}}])
     return None
-
-
-def _is_rounded(text: str) -> bool:
-    """A float that was printed with many digits loses nothing."""
-    found = re.fullmatch(r"[-+]?([0-9]{1,20})[.,]([0-9]{0,60}[1-9])0*", text) if len(text) > 16 else None
-    if found is None:
-        return False
-    digits = f"{found[1]}.{found[2]}"
-    return digits not in (repr(float(digits)), f"{float(digits):.{len(found[2])}f}")
 
 
 def _find_doubtful_point(survey: ColumnSurvey) -> _Finding | None:

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
+from decimal import Decimal
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -18,6 +20,8 @@ ZONED_TIME = pa.timestamp("us", "UTC")
 MOST_EXAMPLES = 40
 LONGEST_EXAMPLE = 80
 EXAMINED_CELLS = 1_000  # Examples of a form other than text come from its first cells only.
+LONGEST_EXACT = 16  # A float keeps every decimal with so many characters.
+MOST_EXACT = 200  # A column with so many different longer numbers, none of them rounded, was printed from floats.
 
 
 @dataclass
@@ -39,6 +43,8 @@ class ColumnSurvey:
         self.is_respelled = False  # Some cell has a type only in another spelling, such as 1,5 for 1.5.
         self.has_strings = False  # JSON says that some cells are text, so only a time can be more than that.
         self.words: dict[str, int] = {}  # The lines of the first NA and None that were read as missing.
+        self.rounded: dict[str, int] = {}  # The first number that loses digits as a float, with its line.
+        self._exact: set[str] = set()
 
     @property
     def kind(self) -> str:
@@ -78,9 +84,28 @@ class ColumnSurvey:
             tally.count += len(found)
             if form not in self.tallies:
                 fresh.append((min(rows.values()), form, tally))
+            if form == "number" and (text := self._find_rounded(found)):
+                self.rounded[text[:LONGEST_EXAMPLE]] = find_line(pc.index(trimmed, text).as_py())
             if form == "text" and self._is_code:
                 self._is_code = pc.all(pc.utf8_is_decimal(found)).as_py()
         self.tallies.update((form, tally) for _, form, tally in sorted(fresh))
+
+    def _find_rounded(self, numbers: pa.ChunkedArray) -> str | None:
+        if self.declared or self.rounded or len(self._exact) >= MOST_EXACT:
+            return None
+        if pc.max(pc.binary_length(numbers)).as_py() <= LONGEST_EXACT:
+            return None
+        long = numbers.filter(pc.greater(pc.utf8_length(pc.ascii_rtrim(numbers, "0")), LONGEST_EXACT))
+        if len(long) == 0:
+            return None
+        texts = pa.chunked_array([pc.unique(long).slice(0, MOST_EXACT)])
+        for text, plain in zip(texts.to_pylist(), self.notation.respell(texts, None).to_pylist(), strict=True):
+            if len(self._exact) >= MOST_EXACT:
+                break
+            if _is_rounded(plain):
+                return str(text)
+            self._exact.add(text[:LONGEST_EXAMPLE])
+        return None
 
     def _sort_by_form(self, texts: pa.ChunkedArray) -> Iterator[tuple[str, pa.ChunkedArray]]:
         """The cells of each form. The likely forms are tried first, so that most cells meet only one pattern."""
@@ -103,6 +128,14 @@ class ColumnSurvey:
             words = texts.filter(pc.or_(pc.invert(match_whole(plain, ANY_FORM)), pc.is_in(texts, rest["text"])))
         if len(words := rest["text"] if words is None else words):
             yield "text", words
+
+
+def _is_rounded(plain: str) -> bool:
+    """A float that was printed with many digits loses nothing, whichever way its last digit was rounded."""
+    found = re.fullmatch(r"[-+]?([0-9]{1,20})\.([0-9]{0,60}[1-9]|)0*", plain)
+    if found is None or (digits := f"{found[1]}.{found[2]}") == repr(float(digits)):
+        return False
+    return 2 * abs(Decimal(digits) - Decimal(float(digits))).scaleb(len(found[2])) > 1
 
 
 def _find_examples(form: str, found: pa.ChunkedArray, tally: Tally, column: pa.ChunkedArray) -> dict[str, int]:

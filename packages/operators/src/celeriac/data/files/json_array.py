@@ -13,9 +13,9 @@ from ...tabular.reading import MAX_RECORD_BYTES
 _BLANKS = re.compile(r"[ \t\r\n]*")
 
 
-def split_array(pieces: Iterator[bytes]) -> Iterator[tuple[int, Any]]:
+def split_array(pieces: Iterator[bytes], decoder: json.JSONDecoder) -> Iterator[tuple[int, Any]]:
     """Each item, with the line on which it starts. The pieces are whole characters, and start with `[`."""
-    text = _Text(pieces)
+    text = _Text(pieces, decoder)
     text.take("[")
     is_open = not text.take("]")
     while is_open:
@@ -31,8 +31,8 @@ def split_array(pieces: Iterator[bytes]) -> Iterator[tuple[int, Any]]:
 
 
 class _Text:
-    def __init__(self, pieces: Iterator[bytes]) -> None:
-        self._pieces, self._decode = pieces, json.JSONDecoder().raw_decode
+    def __init__(self, pieces: Iterator[bytes], decoder: json.JSONDecoder) -> None:
+        self._pieces, self._decode = pieces, decoder.raw_decode
         self._text, self._at, self.line = "", 0, 1
 
     def peek(self) -> str:

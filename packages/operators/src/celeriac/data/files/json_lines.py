@@ -17,7 +17,7 @@ from ...errors import InvalidInput
 from ...runtime.compat import zip
 from ...tabular.reading import check_names
 from .cell_doubts import find_column_doubts, list_conversions
-from .column_survey import ColumnSurvey
+from .column_survey import LONGEST_EXACT, LONGEST_EXAMPLE, ColumnSurvey
 from .doubts import Doubt, show
 from .json_array import split_array
 from .notation import Notation, find_decimal_sign
@@ -38,7 +38,7 @@ class JsonLinesReader(Reader):
         self._notation = Notation(decimal, options.thousands or ("." if decimal == "," else None), options.date_format)
         surveys: dict[str, ColumnSurvey] = {}
         with_strings: set[str] = set()
-        for lines, rows in self._read_rows(most_rows):
+        for lines, rows in self._read_rows(most_rows, json.JSONDecoder(parse_float=_keep_digits)):
             count += len(rows)
             for name in dict.fromkeys(itertools.chain.from_iterable(rows)):
                 values = [row.get(name) for row in rows]
@@ -57,7 +57,7 @@ class JsonLinesReader(Reader):
         return count
 
     def read(self, schema: pa.Schema, most_rows: int | None) -> Iterator[pa.Table]:
-        for lines, rows in self._read_rows(most_rows):
+        for lines, rows in self._read_rows(most_rows, json.JSONDecoder()):
             cells = (_as_cells([row.get(name) for row in rows], self._notation.decimal) for name in schema.names)
             columns = [self._parse(each, field, lines.__getitem__) for each, field in zip(cells, schema, strict=True)]
             yield pa.table(columns, schema.names)
@@ -65,11 +65,11 @@ class JsonLinesReader(Reader):
     def list_doubts(self) -> list[Doubt]:
         return [*super().list_doubts(), *self._doubts]
 
-    def _read_rows(self, most_rows: int | None) -> Iterator[tuple[list[int], list[Row]]]:
+    def _read_rows(self, most_rows: int | None, decoder: json.JSONDecoder) -> Iterator[tuple[list[int], list[Row]]]:
         head, pieces = peek(self._read_text(), PROBE_BYTES)
         self.is_array = head.lstrip().startswith(b"[")
         if self.is_array:
-            items = itertools.islice(split_array(pieces), most_rows)
+            items = itertools.islice(split_array(pieces, decoder), most_rows)
             last = 0
             while part := list(itertools.islice(items, ARRAY_PART_ROWS)):
                 # Items that share a line count as one line each, so that a message still says which one it means.
@@ -77,13 +77,13 @@ class JsonLinesReader(Reader):
             return
         for before, block in cut_blocks(pieces):
             lines = [(at, line) for at, line in enumerate(block.splitlines(), before + 1) if line.strip()][:most_rows]
-            yield [at for at, _ in lines], [self._parse_row(at, line) for at, line in lines]
+            yield [at for at, _ in lines], [self._parse_row(at, line, decoder) for at, line in lines]
             if most_rows is not None and (most_rows := most_rows - len(lines)) == 0:
                 return
 
-    def _parse_row(self, number: int, line: bytes) -> Row:
+    def _parse_row(self, number: int, line: bytes, decoder: json.JSONDecoder) -> Row:
         try:
-            row = json.loads(line.decode())
+            row = decoder.decode(line.decode())
         except (ValueError, RecursionError) as problem:
             reason = f"{problem.msg} at character {problem.colno}" if isinstance(problem, json.JSONDecodeError) else ""
             message = f"line {number} is not a whole JSON object ({reason or problem}); JSON lines has one per line"
@@ -101,6 +101,14 @@ class JsonLinesReader(Reader):
         return dict(pairs)
 
 
+class _Digits(str):
+    """A long number as the file has it, so that the survey can tell whether a float would round it."""
+
+
+def _keep_digits(text: str) -> float | _Digits:
+    return _Digits(text) if LONGEST_EXACT < len(text) <= LONGEST_EXAMPLE and "e" not in text.lower() else float(text)
+
+
 def _flatten(row: Row, prefix: str) -> Iterator[tuple[str, Any]]:
     for name, value in row.items():
         if isinstance(value, dict):
@@ -114,6 +122,7 @@ def _as_cells(values: list[Any], decimal: str) -> pa.ChunkedArray:
         return None if math.isnan(value) else repr(value).replace(".", decimal)
 
     writers: dict[type, Any] = {str: str, int: str, float: write_float, bool: lambda value: str(value).lower()}
+    writers[_Digits] = lambda text: text.replace(".", decimal)
     cells = [None if value is None else writers.get(type(value), _write_list)(value) for value in values]
     try:
         return pa.chunked_array([pa.array(cells, pa.string())])
