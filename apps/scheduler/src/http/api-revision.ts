@@ -14,7 +14,7 @@ import type { HeaderSpec } from './route.ts'
 export const revisionHeader: HeaderSpec = {
   [apiRevisionHeader]: {
     description:
-      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides, and the doubt `similar_values`, which is otherwise reported as `padded_text`. Send 4 if you know every kind of attention item on this page and the notification event `doubt`, and can wait a minute for a model to load.',
+      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides. Send 4 if you know every kind of attention item on this page and the notification event `doubt`, and can wait a minute for a model to load. Below 4, the doubt `similar_values` is reported as `padded_text`.',
     schema: z.string(),
   },
 }
@@ -34,12 +34,11 @@ export const limitWait = (headers: IncomingHttpHeaders): number | undefined =>
 export const scheduleFor = (headers: IncomingHttpHeaders, schedule: ScheduleView): ScheduleView =>
   schedule.catch_up === 'since_success' && isRevision2(headers) ? { ...schedule, catch_up: 'last' } : schedule
 
-/** Clients up to release 0.3 reject an unknown code, so they get the message under the nearest one that they know. */
+/** Clients up to release 0.4 reject an unknown code, so they get the message under the nearest one that they know. */
 export const doubtCodeFor = (
   headers: IncomingHttpHeaders,
   code: ReadingDoubt['code'],
-): ReadingDoubt['code'] =>
-  code !== 'similar_values' || Number(headers[apiRevisionHeader]) >= 3 ? code : 'padded_text'
+): ReadingDoubt['code'] => (code !== 'similar_values' || knowsDoubts(headers) ? code : 'padded_text')
 
 /** The kinds of items that were added later, each with its revision, its source and its words for older clients. */
 const newerKinds = [
