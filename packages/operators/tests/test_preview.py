@@ -121,6 +121,23 @@ def test_a_join_shows_no_gap_that_comes_from_sampling(workspace, how) -> None:
         assert any(row["id"] % 2 for row in shown) == (rows == 1_000 and how != "right")
 
 
+def test_a_query_says_when_its_gaps_may_come_from_sampling(workspace) -> None:
+    sampled = read_sorted(workspace)
+    whole = Step(workspace, "read_file", {"data_id": workspace.dataset("8", "id,seats\n1,4\n", format="csv")})
+    for query, expected in [
+        ("FROM t1 LEFT JOIN T2 USING (id)", None),
+        ("FROM t2 JOIN t1 USING (id)", None),
+        ("FROM t1 RIGHT JOIN t2 USING (id)", True),
+        ("FROM t1 FULL JOIN t2 USING (id)", True),
+        ("FROM t2 ANTI JOIN t1 USING (id)", True),
+        ("FROM t2 WHERE id NOT IN (SELECT id FROM t1)", True),
+        ("WITH towns AS (FROM t1) FROM t2 LEFT JOIN towns USING (id)", True),
+    ]:
+        step = Step(workspace, "sql", {"query": query}, sampled, whole)
+        assert step.table.get("may_lack_matches") is expected, query
+    assert Step(workspace, "deduplicate", {}, step).table["may_lack_matches"]
+
+
 def test_a_missing_cell_of_the_sample_fails_a_run_too_but_a_gap_of_a_join_may_not(workspace) -> None:
     read, params = read_sorted(workspace), {"y_col": "y", "x_cols": ["size"]}
     assert Step(workspace, "model_2c_l", params, read).failure["is_real"]

@@ -66,6 +66,7 @@ function operatorLines(
       ? type.toLowerCase()
       : `${count} ${isSample ? 'sample ' : ''}rows × ${columns.length} columns${isExact ? '' : ' (a run may have others)'}`,
   )
+  if (outputs.some((each) => each.may_lack_matches === true)) shapes.push('gaps may come from sampling')
   const listed = outputs.flatMap(({ port, columns }) =>
     listsColumns && columns !== null
       ? [legible(`    output ${port}: ${columns.map((each) => `${each.name} (${each.type})`).join(', ')}`)]

@@ -93,6 +93,7 @@ function Shape({ table }: { readonly table: PreviewTable }) {
     <>
       <span className="hint">{t(table.is_sample ? 'shapeOfSample' : 'shape', sizes)}</span>
       {!table.is_exact && <Tag tone="warn">{t('inexact')}</Tag>}
+      {table.may_lack_matches === true && <Tag tone="warn">{t('sampledMatches')}</Tag>}
       {count > shownColumns && <Tag>{t('cut', { shown: shownColumns })}</Tag>}
     </>
   )

@@ -34,6 +34,10 @@ const outputSchema = z.object({
     .boolean()
     .describe('False: a run may give other columns or types, because they depend on the rows.'),
   is_sample: z.boolean().describe('False: the rows are those of a run.'),
+  may_lack_matches: z
+    .boolean()
+    .exactOptional()
+    .describe('True: a query looked for matches in a sample, so a run may fill some gaps.'),
   row_count: z.number().int().describe('The rows that the preview computed.'),
   rows: z
     .array(z.array(z.unknown()))

@@ -63,6 +63,7 @@ export const previewedOperatorSchema = z.object({
           columns: z.array(z.object({ name: z.string(), type: z.string(), nulls: z.number().int() })),
           is_exact: z.boolean(),
           is_sample: z.boolean(),
+          may_lack_matches: z.boolean().exactOptional(),
           row_count: z.number().int(),
           rows: z.array(z.array(z.unknown())),
         })

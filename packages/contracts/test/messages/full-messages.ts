@@ -378,6 +378,7 @@ export const writtenInFull = {
                   columns: [{ name: 'a', type: 'string', nulls: 0 }],
                   is_exact: true,
                   is_sample: true,
+                  may_lack_matches: true,
                   row_count: 1,
                   rows: [['x']],
                 },

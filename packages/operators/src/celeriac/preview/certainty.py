@@ -34,6 +34,8 @@ class Certainty(NamedTuple):
     stems: Sequence[str] = ()
     # The sample has every value that these columns have in a run.
     complete: Sequence[str] = ()
+    # A query looked for matches in a sample, so a run may fill some of the gaps.
+    may_lack_matches: bool = False
 
     @property
     def is_exact(self) -> bool:
@@ -52,6 +54,7 @@ def merge(inputs: Sequence[Certainty]) -> Certainty:
         has_open_names=any(each.has_open_names for each in inputs),
         stems=list(dict.fromkeys(stem for each in inputs for stem in each.stems)),
         complete=inputs[0].complete if len(inputs) == 1 else (),
+        may_lack_matches=any(each.may_lack_matches for each in inputs),
     )
 
 

@@ -1,4 +1,4 @@
-"""Recognises queries that treat each row by itself. Their result on a sample is part of the whole result."""
+"""Tells how the result of a query on a sample relates to the whole result. That of a row-wise query is part of it."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from ..sql.expression import find_fault
 from ..sql.quoted_text import protect_quoted_text
 
 _CLAUSES = {"type", "cte_map", "select_list", "from_table", "where_clause", "aggregate_handling"}
+_SEARCHED_SIDES = {"LEFT": ["right"], "ANTI": ["right"], "RIGHT": ["left"], "FULL": ["left", "right"]}
 
 
 def list_computed_columns(query: str) -> set[str] | None:
@@ -24,3 +25,13 @@ def list_computed_columns(query: str) -> set[str] | None:
         elif node.get("class") not in (None, "COLUMN_REF") and find_fault(node) is not None:
             return None
     return {item["alias"] for item in select["select_list"] if "alias" in item}
+
+
+def list_lookup_tables(query: str) -> set[str]:
+    """The tables in which an outer join, an anti join or a subquery looks for matches. A sample of them leaves gaps."""
+    searched = []
+    for node in nodes(syntax_tree(protect_quoted_text(query), "query")):
+        searched += [node[side] for side in _SEARCHED_SIDES.get(node.get("join_type", ""), ())]
+        if node.get("class") == "SUBQUERY":
+            searched.append(node["subquery"])
+    return {node["table_name"].lower() for part in searched for node in nodes(part) if node.get("type") == "BASE_TABLE"}

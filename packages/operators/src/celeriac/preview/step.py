@@ -24,6 +24,7 @@ from ..tabular.columns import logical_type, require
 from .certainty import Certainty, advance, merge, would_fail_run
 from .effort import reduce_effort
 from .policy import find_manifest, why_not_run
+from .row_wise import list_lookup_tables
 from .sample import SCANNED_ROWS, SamplingContext, copy_head
 
 SHOWN_ROWS = 20
@@ -104,8 +105,16 @@ class Step:
         result = run_attempt(self._task | {"params": reduced})
         if is_reduced:
             self._mark_as_sample(ctx)
+        if self._name == "sql" and self._searches_sample(ctx):
+            self.certainty = self.certainty._replace(may_lack_matches=True)
         self._advance(ctx, result, self.given)
         return result
+
+    def _searches_sample(self, ctx: Context) -> bool:
+        """A name from a WITH clause may stand for any input, so it counts as a sample if one of them is."""
+        inputs = dict(zip(ctx.wired_ports(), self._inputs, strict=False))
+        whole = {f"t{port + 1}" for port, each in inputs.items() if not each.is_sample}
+        return len(whole) < len(inputs) and bool(list_lookup_tables(self.given["query"]) - whole)
 
     def _join(self, ctx: Context) -> dict[str, Any]:
         """Keeps a row without a match only if the other table is whole. Otherwise a run might find its match."""
@@ -207,6 +216,7 @@ class Step:
             ],
             "is_exact": self.certainty.is_exact,
             "is_sample": self.certainty.is_sample,
+            **({"may_lack_matches": True} if self.certainty.may_lack_matches else {}),
             "row_count": table.num_rows,
             "rows": statistics.preview(table.slice(0, shown))["rows"],
         }
