@@ -1,12 +1,14 @@
 """Verdicts on models, joins and filters. `test_verdict_rates_slow.py` measures their rates."""
 
+from unittest.mock import Mock
+
 import numpy as np
 import pyarrow as pa
 import pytest
 
 from celeriac import dag, ops
 from celeriac.artifacts.tables import TableArtifact
-from celeriac.errors import InvalidParams
+from celeriac.errors import InvalidParams, SoftTimeLimitExceeded
 from celeriac.learning import leaks
 from learning_sets import credit, stored
 from verdict_trials import JOINS, check_honest, check_join_counts, is_named, load, run, warnings_of
@@ -156,6 +158,39 @@ def test_predict_names_a_feature_without_values_unless_training_rarely_had_one(w
     for table in (empty, run(workspace, "fill_missing", empty, fill.out(1)).out()):
         message = warnings_of(run(workspace, "model_predict", table, model))["feature_missing"]["message"]
         assert 'all 9 rows: "seats". ' in message
+
+
+def test_a_batch_names_a_feature_that_all_of_its_parts_lack(workspace):
+    rows = {"a": A, "seats": np.where(B > 1, None, B), "note": np.where(B < 2, None, B), "y": LATE}
+    fill = run(workspace, "fill_missing", workspace.table(rows), exclude=["y"])
+    model = run(workspace, "model_naive_bayes", fill.out(), y_col="y").out()
+    uri = run(workspace, "model_deploy", model).out()["uri"]
+    data_id = workspace.dataset("d.csv", "a,seats,note\n1,,\n" + ",,\n" * 8)
+    scored = run(workspace, "model_batch_predict", data_id=data_id, deployment=uri, batch_rows=4)
+    assert 'all 9 rows: "seats". ' in warnings_of(scored)["feature_missing"]["message"]
+
+
+@pytest.mark.parametrize(
+    "check",
+    [
+        "preparing.join_matches._describe_near_misses",
+        "learning.verdicts.find_leaks",
+        "learning.verdicts._measure_gaps",
+        "evaluation.baseline._keep_measured",
+    ],
+)
+def test_a_broken_check_fails_no_operator_but_a_time_limit_does(workspace, monkeypatch, capsys, check):
+    def evaluate():
+        table = run(workspace, "join", workspace.table({"a": A, "y": LATE}), workspace.table({"a": A}), keys=["a"])
+        model = run(workspace, "model_naive_bayes", table.out(), y_col="y")
+        return run(workspace, "model_eval", run(workspace, "model_predict", table.out(), model.out()).out())
+
+    monkeypatch.setattr(f"celeriac.{check}", Mock(side_effect=MemoryError("no room")))
+    assert evaluate().metrics["accuracy"] > 0.9
+    assert "after MemoryError: no room" in capsys.readouterr().out
+    monkeypatch.setattr(f"celeriac.{check}", Mock(side_effect=SoftTimeLimitExceeded("late")))
+    with pytest.raises(SoftTimeLimitExceeded):
+        evaluate()
 
 
 @pytest.mark.parametrize("how", JOINS)

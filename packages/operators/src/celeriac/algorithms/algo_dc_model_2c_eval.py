@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..evaluation.baseline import compare_binary, judge
 from ..spark.columns import column, shape
 from ..spark.lazy import F
@@ -52,7 +53,8 @@ def run(ctx: Context) -> None:
     with_shares = {key: each | {"positive_share": each["positives"] / each["rows"]} for key, each in measured.items()}
     charts += group_charts(ctx, groups, with_shares, ["positive_share", *GROUP_MEASURES])
     metrics = measured[WHOLE] | ({} if threshold is None else {"threshold": threshold})
-    metrics |= judge(ctx, compare_binary(metrics, *charts[0]["labels"]), source.rows)
+    with skip_on_error("the baseline"):
+        metrics |= judge(ctx, compare_binary(metrics, *charts[0]["labels"]), source.rows)
     write_report(ctx, metrics, charts, positive=positive, **threshold_fact(source.sidecar))
 
 

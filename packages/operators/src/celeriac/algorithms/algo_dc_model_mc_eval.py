@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..evaluation.baseline import compare_classes, judge
 from ..evaluation.multiclass_metrics import EPSILON, charts, confusion, count_measures, mean_area
 from ..spark.arrow import to_arrow
@@ -41,7 +42,8 @@ def run(ctx: Context) -> None:
         areas = against_rest(scored.where(F.col("key") == WHOLE), len(names))
         metrics |= {"log_loss": float(whole["loss"].sum() / whole["weight"].sum()), "auc": mean_area(areas)}
     cells = cells_of(whole, len(names))
-    metrics |= judge(ctx, compare_classes(metrics, cells, names), ctx.table(0).rows)
+    with skip_on_error("the baseline"):
+        metrics |= judge(ctx, compare_classes(metrics, cells, names), ctx.table(0).rows)
     shown = charts(cells, names, areas)
     write_report(ctx, metrics, [*shown, *group_charts(ctx, groups, measured, GROUP_MEASURES)])
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..evaluation.baseline import compare_regression, judge
 from ..learning.training import SQUARE_MAX, target_values
 from ..spark.columns import shape
@@ -27,4 +28,6 @@ def run(ctx: Context) -> None:
     median = weighted_median(whole.selectExpr("abs(truth - prediction) AS value", "weight"))
     charts = [*regression_charts(whole, ctx.params["bins"]), *group_charts(ctx, groups, measured, GROUP_MEASURES)]
     metrics = measured[WHOLE] | {"median_ae": median}
-    write_report(ctx, metrics | judge(ctx, compare_regression(metrics), ctx.table(0).rows), charts)
+    with skip_on_error("the baseline"):
+        metrics |= judge(ctx, compare_regression(metrics), ctx.table(0).rows)
+    write_report(ctx, metrics, charts)

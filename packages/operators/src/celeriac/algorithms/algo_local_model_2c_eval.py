@@ -10,6 +10,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..errors import InvalidInput, InvalidParams
 from ..evaluation.baseline import compare_binary, judge
 from ..evaluation.binary_metrics import evaluate, measure
@@ -46,7 +47,8 @@ def run(ctx: Context) -> None:
         shown.append(group_table(table, ctx.params["group_by"], columns, partial(measure_group, scored)))
     if threshold is not None:
         metrics["threshold"] = threshold
-    metrics |= judge(ctx, compare_binary(metrics, *shown[0]["labels"]), table.num_rows)
+    with skip_on_error("the baseline"):
+        metrics |= judge(ctx, compare_binary(metrics, *shown[0]["labels"]), table.num_rows)
     for name in ("auc", "ks", "accuracy", "f1", "log_loss"):
         if metrics.get(name) is not None:
             print(f"{name} = {metrics[name]:.6f}")

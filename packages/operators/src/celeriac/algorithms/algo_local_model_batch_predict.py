@@ -23,6 +23,7 @@ from ..artifacts.transforms import encoded_categories
 from ..context import Context
 from ..data.dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
+from ..learning.verdicts import warn_of_empty_inputs
 from ..serving.deployments import Deployment, warn_of_changes
 from ..serving.input_warnings import InputWarnings
 from ..serving.table_inputs import apply_zone, drop_doubted_zones, find_broken_rule, restore_offsets
@@ -52,6 +53,7 @@ def run(ctx: Context) -> None:
     warnings = InputWarnings(deployment.model, deployment.model.sidecar["signature"] | {"inputs": watched})
     writer: TableWriter | None = None
     with_nulls: set[str] = set()
+    without_values = [spec["name"] for spec in inputs]
 
     def report_explained(count: int) -> None:
         ctx.progress((writer.rows if writer else 0) + count, rows, "explaining")
@@ -63,6 +65,7 @@ def run(ctx: Context) -> None:
             written = with_columns(part, restore_offsets(part, watched, source.marks))
             cells = typed(source, deployment, written)
             warnings.count(written, cells)
+            without_values = [name for name in without_values if cells[name].null_count == cells.num_rows]
             scored = score(ctx, deployment, cells, beside, warnings.unknown, report_explained)
             writer = writer or ctx.table_writer(0, scored.schema, with_csv=ctx.params["output_format"] == "csv")
             writer.write(scored)
@@ -79,6 +82,7 @@ def run(ctx: Context) -> None:
     ctx.end_table(0, writer, facts(ctx, deployment.model))
     ctx.metric("rows", writer.rows)
     warnings.report(ctx, writer.rows)
+    warn_of_empty_inputs(ctx, without_values, writer.rows, deployment.model.sidecar)
     warn_of_lost_tokens(ctx, source, deployment, with_nulls)
     version = ctx.params["model_version"]
     print(f"scored {writer.rows} rows with {deployment.name}" + (f" v{version}" if version else ""))

@@ -9,6 +9,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..errors import InvalidInput
 from ..evaluation.baseline import compare_classes, judge
 from ..evaluation.group_metrics import group_table
@@ -41,7 +42,8 @@ def run(ctx: Context) -> None:
     scored = read_scored(ctx, table, source.sidecar)
     cells = scored.cells()
     metrics = measure(cells, scored.truth, scored.probabilities, scored.weights)
-    metrics |= judge(ctx, compare_classes(metrics, cells, scored.names), table.num_rows)
+    with skip_on_error("the baseline"):
+        metrics |= judge(ctx, compare_classes(metrics, cells, scored.names), table.num_rows)
     areas = None
     if scored.probabilities is not None:
         areas = against_rest(scored.truth, scored.probabilities, scored.weights)

@@ -9,6 +9,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..errors import InvalidInput
 from ..evaluation.baseline import compare_regression, judge, measure_mean
 from ..evaluation.group_metrics import group_table
@@ -31,7 +32,8 @@ def run(ctx: Context) -> None:
     predicted = predictions(ctx, table, source.sidecar)
     weights = row_weights(table, ctx.params["weight_col"])
     metrics = measure(truth, predicted, weights)
-    metrics |= judge(ctx, compare_regression(metrics | measure_mean(truth, weights)), table.num_rows)
+    with skip_on_error("the baseline"):
+        metrics |= judge(ctx, compare_regression(metrics | measure_mean(truth, weights)), table.num_rows)
     shown = charts(truth, predicted, ctx.params["bins"])
     if ctx.params["group_by"] is not None:
         of_group = partial(measure_group, truth, predicted, weights)

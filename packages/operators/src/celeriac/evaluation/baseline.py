@@ -47,7 +47,7 @@ def compare_classes(metrics: dict[str, Any], cells: NDArray[Any], names: Sequenc
     baseline |= {"auc": 0.5, "log_loss": float(shares @ np.log(1 / shares))}
     balanced = float(each.recall[present].mean())
     return Comparison(
-        _keep_measured({name: metrics[name] for name in ("accuracy", "auc")}, metrics)
+        _keep_measured({name: metrics.get(name) for name in ("accuracy", "auc")}, metrics)
         | {"balanced_accuracy": balanced},
         _keep_measured(baseline, metrics) | {"balanced_accuracy": chance},
         (balanced - chance) / (1 - chance) if len(present) > 1 else None,

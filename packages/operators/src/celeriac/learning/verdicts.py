@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from ..artifacts.tables import TableArtifact
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..data.files.doubts import show
 from ..errors import ArtifactNotFound
 from ..tabular.columns import decoded, is_text
@@ -21,6 +22,7 @@ MOST_COLUMNS = 50
 BY_CHANCE = 0.01
 
 
+@skip_on_error("the search for leaks")
 def judge_training(ctx: Context, features: Sequence[str], *, is_regression: bool) -> None:
     """Checks the label and the features of the table at input 0."""
     if ctx.skips_verdicts:
@@ -61,6 +63,7 @@ def count_labels(column: pa.ChunkedArray) -> dict[Any, int]:
     return {each["values"]: each["counts"] for each in decoded(column).drop_null().value_counts().to_pylist()}
 
 
+@skip_on_error("the search for similar labels")
 def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int]) -> None:
     """Single letters may differ by case on purpose, as they do in handwriting."""
     groups: dict[str, list[str]] = {}
@@ -76,20 +79,28 @@ def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int]) -> None:
         )
 
 
+@skip_on_error("the search for missing features")
 def warn_of_missing_features(ctx: Context, inputs: Sequence[str], model: Mapping[str, Any]) -> None:
-    """Names the inputs that no row at input 0 has, unless their gaps in training explain that. It reads no rows."""
+    """Looks for inputs that no row at input 0 has. It reads no rows."""
     table = ctx.table(0)
     empty = [name for name, share in _measure_gaps(table, inputs).items() if share == 1]
-    if not empty or table.rows < 2:
+    warn_of_empty_inputs(ctx, empty, table.rows, model)
+
+
+@skip_on_error("the search for missing features")
+def warn_of_empty_inputs(ctx: Context, empty: Sequence[str], rows: int, model: Mapping[str, Any]) -> None:
+    """Names the `empty` inputs, unless their gaps in training explain that no row has them."""
+    if not empty or rows < 2:
         return
-    usual: dict[str, float] = {}
+    # A deployment outlives its training table, but keeps histograms whose last share is that of the missing values.
+    usual = {each["name"]: each["shares"][-1] for each in model.get("input_histograms") or ()}
     if model.get("fitted_on"):
         with suppress(ArtifactNotFound):
-            usual = _measure_gaps(TableArtifact(model["fitted_on"]), [each["name"] for each in model["features"]])
-    if names := [name for name in empty if usual.get(name, 0) ** table.rows < BY_CHANCE]:
+            usual |= _measure_gaps(TableArtifact(model["fitted_on"]), [each["name"] for each in model["features"]])
+    if names := [name for name in empty if usual.get(name, 0) ** rows < BY_CHANCE]:
         ctx.warn(
             "feature_missing",
-            f"The model relies on features that are missing in all {table.rows} rows: {_list(names)}. "
+            f"The model relies on features that are missing in all {rows} rows: {_list(names)}. "
             "Check the source or the join that supplies them.",
         )
 

@@ -12,6 +12,7 @@ import pyarrow.compute as pc
 from numpy.typing import NDArray
 
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..tabular.columns import is_text
 
 # The left and the right column of each key.
@@ -43,6 +44,7 @@ def matched_rows(keys: Keys, how: str) -> pa.Table:
     return rows.sort_by([(name, "ascending") for name in rows.column_names])
 
 
+@skip_on_error("the check of the matches")
 def account_for_rows(ctx: Context, keys: Keys, rows: pa.Table) -> None:
     """Records what became of the left rows. `rows` is the result of `matched_rows`."""
     how, total = ctx.params["how"], len(keys[0][0])

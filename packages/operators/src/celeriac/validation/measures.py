@@ -11,6 +11,7 @@ import pyarrow as pa
 
 from ..artifacts.models import ModelArtifact
 from ..context import Context
+from ..context.optional_checks import skip_on_error
 from ..errors import InvalidInput
 from ..evaluation import baseline, binary_metrics, cluster_metrics, multiclass_metrics, regression_metrics
 from ..learning.training import row_weights, target_values
@@ -68,14 +69,17 @@ def measure_with_baseline(
 ) -> tuple[dict[str, float], baseline.Comparison | None]:
     """As `measured`, with the comparison with the baseline. Clusters have none."""
     found, comparison = _all_measures(model, x, truth), None
-    if model.is_regression:
-        comparison = baseline.compare_regression(found | baseline.measure_mean(truth.values, truth.weights))
-    elif "cells" in found:
-        names = [*map(label_text, model.classes), *[multiclass_metrics.OTHERS] * len(found["cells"])]
-        comparison = baseline.compare_classes(found, found["cells"], names)
-    elif not model.is_clustering:
-        others = [label_text(label) for label in model.classes if label != model.positive]
-        comparison = baseline.compare_binary(found, others[0] if len(others) == 1 else None, label_text(model.positive))
+    with skip_on_error("the baseline"):
+        if model.is_regression:
+            comparison = baseline.compare_regression(found | baseline.measure_mean(truth.values, truth.weights))
+        elif "cells" in found:
+            names = [*map(label_text, model.classes), *[multiclass_metrics.OTHERS] * len(found["cells"])]
+            comparison = baseline.compare_classes(found, found["cells"], names)
+        elif not model.is_clustering:
+            others = [label_text(label) for label in model.classes if label != model.positive]
+            comparison = baseline.compare_binary(
+                found, others[0] if len(others) == 1 else None, label_text(model.positive)
+            )
     return _keep_defined(found), comparison
 
 
