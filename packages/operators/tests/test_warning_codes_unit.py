@@ -97,7 +97,7 @@ def test_the_table_has_each_warning_that_is_given_once_and_no_other(scans):
     sql = search(r"'warnings',[^;]*?'code',\s*'?([^,]*?)'?,", "packages/store/rules/*.sql")
     # The codes of errors are in capitals, so any other code in these files is a warning.
     typescript = search(
-        r"(?:\bcode(?::| [=!]==) |withWarning\(.*, )['`]([a-z][^'`]*)",
+        r"(?:(?<!typeof )\bcode(?::| [=!]==) |withWarning\(.*, )['`]([a-z][^'`]*)",
         *(
             f"{folder}/src/**/*.ts"
             for folder in ("packages/core", "packages/engine", "packages/executors", "apps/worker")
