@@ -46,3 +46,24 @@ export async function leaveHeldModel(
     return [first, ...later]
   }
 }
+
+const leaking = `
+name: tries-sound
+dag:
+  operator_rels: { read: [label], label: [train], train: [deploy] }
+  operator_details:
+    read: { algo_name: read_file, params: { data_id: 7 } }
+    label: { algo_name: derive, params: { expressions: [{ name: c, expression: a * 2 }] } }
+    train: { algo_name: linear_regression, params: { target: c } }
+    deploy: { algo_name: deploy, params: { name: sound, on_doubt: hold } }
+`
+
+/** The old release records no doubts, so its version counts as sound. Returns the check for after the upgrade. */
+export async function leaveSoundModel(old: ApiClient): Promise<(now: ApiClient) => Promise<string[]>> {
+  const first = await old.waitFor((await old.submit(documentOf('sound'))).id, ['succeeded'])
+  return async (now) => {
+    const second = await now.waitFor((await now.submit(leaking)).id, ['succeeded'])
+    deepStrictEqual(await findServedVersion(now, 'sound'), 1, 'a doubtful version does not displace it')
+    return [first.id, second.id]
+  }
+}

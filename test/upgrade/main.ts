@@ -27,10 +27,11 @@ import {
   registerSensitiveDag,
 } from './access.ts'
 import { openOldDirectory } from './data-directory.ts'
+import { leaveEarlierRuns } from './earlier-runs.ts'
 import { checkMixedFleet, leaveUnsentRevocation } from './fleet.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
-import { leaveHeldModel } from './held-models.ts'
+import { leaveHeldModel, leaveSoundModel } from './held-models.ts'
 import { takeOverLimitedCalls } from './limited-calls.ts'
 import { mixTaskWorkers } from './mixed-calls.ts'
 import { leaveOwnTraining } from './own-training.ts'
@@ -138,6 +139,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const checkTokens = hasWorkflows(old) ? await leaveTokens(apiOf(oldScheduler)) : null
   const finishTraining = hasTeams(old) ? await leaveOwnTraining(apiOf(oldScheduler)) : null
   const checkPredictionToken = hasTeams(old) ? await leavePredictionToken(apiOf(oldScheduler)) : null
+  const earlierRuns = hasTeams(old) ? await leaveEarlierRuns(apiOf(oldScheduler), sql) : null
+  const checkSoundModel = hasTeams(old) ? await leaveSoundModel(apiOf(oldScheduler)) : null
   await submit(oldScheduler, 3)
   await makeSchedules(apiOf(oldScheduler))
 
@@ -169,6 +172,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await newScheduler.stop('SIGKILL')
   await untilOwned(oldScheduler, (owned) => owned === 8)
   await submit(oldScheduler, 1)
+  await earlierRuns?.fireOnOld()
   const fanOut = await submitFanOut(apiOf(oldScheduler))
   submitted.push(fanOut)
   if (!hasWorkflows(old)) {
@@ -208,6 +212,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   if (checkHeldModel) submitted.push(...(await checkHeldModel(apiOf(secondScheduler))))
   if (checkReceipts) submitted.push(...(await checkReceipts(apiOf(secondScheduler))))
   if (finishTraining) submitted.push(await finishTraining(apiOf(secondScheduler)))
+  if (earlierRuns) submitted.push(...(await earlierRuns.check(apiOf(secondScheduler))))
+  if (checkSoundModel) submitted.push(...(await checkSoundModel(apiOf(secondScheduler))))
   const fired = await endSchedules(apiOf(secondScheduler))
   log(`${fired} due times of a schedule, each fired once`)
 
