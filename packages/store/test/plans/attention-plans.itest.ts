@@ -2,6 +2,7 @@
 import { createTestDatabase, fillHistory, largeHistory } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import * as exported from '../../src/operations/failure-groups.ts'
+import { findOutputHistory, listUnjudgedRuns, recordJudgement } from '../../src/operations/verdicts.ts'
 import { ExplainedDatabase } from './explained-database.ts'
 
 let database, explained
@@ -24,6 +25,9 @@ beforeAll(async () => {
     where state = 'succeeded';
     insert into item_failures select id, 0, finished_at from runs where state = 'succeeded';
     insert into doubtful_runs select id, id, finished_at, 'read', 'fewer_rows', '' from runs where state = 'succeeded';
+    delete from doubtful_runs where run_id = md5('run1')::uuid;
+    insert into unjudged_runs select id, created_at from runs where state = 'succeeded';
+    insert into output_histories select id, 's' || n, 1, '{}' from dags, generate_series(1, 200) n;
     analyze`)
   explained = await ExplainedDatabase.open(database.url)
 })
@@ -49,4 +53,24 @@ test.each([
   const { nodes, pages } = statements.at(-1)
   expect(nodes.map((node) => node['Index Name'])).toContain(index)
   expect(pages).toBeLessThan(maxPages)
+})
+
+test('judging a run reads neither the whole queue nor other histories', async () => {
+  const added = [{ ordinal: 0, operatorId: 'read', attempt: 1, code: 'fewer_rows', message: 'few' }]
+  const statements = await explained.explain(async (db) => {
+    const [run] = await listUnjudgedRuns(db, 5)
+    const { version } = await findOutputHistory(db, run)
+    const judgement = {
+      key: 'k',
+      historyVersion: version,
+      history: { at: 0, tables: [] },
+      added,
+      reported: added,
+    }
+    expect(await recordJudgement(db, run, judgement)).toBe(true)
+  })
+  for (const { text, nodes, pages } of statements) {
+    expect(nodes.map((node) => node['Node Type']).join(), text).not.toMatch(/Seq Scan|Sort/)
+    expect(pages, text).toBeLessThan(150)
+  }
 })
