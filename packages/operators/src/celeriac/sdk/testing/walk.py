@@ -29,6 +29,7 @@ from .references import REFERENCE, Filler, find_owner, read_condition, to_plain
 from .run_values import RunValues
 from .skips import Skip, resolve_skips
 from .supplied import Inputs, add_values
+from .verdicts import settle_verdicts
 from .workspace import Workspace
 
 _GAP_REASON = "the item that it stands for was skipped, failed or gave no value"
@@ -71,6 +72,7 @@ class Walk:
         with threadpool_limits(1):
             for name in self._order.sort():
                 outcome = self._outcomes[name] = self._visit(self._nodes[name])
+                settle_verdicts(self._nodes[name], outcome)
                 if self._nodes[name].details.get("allow_failure") is True:
                     outcome.facts["allow_failure"] = True
         answers = StoredAnswers(self._name, list(self._outcomes.values()), self._workspace)
