@@ -41,6 +41,16 @@ test.each([
   expect((await ask({ items, unknown: [], cut: [], at: to }, 'attention')).out).toMatch(text)
 })
 
+test.each([
+  ['doubtful_runs', 0, /doubtful result of load.*fewer_rows: only 3.*status r1/s],
+  ['failed_runs', 1, /failed at load/],
+])('attention --check lists %s and exits with %i', async (kind, code, text) => {
+  const cause = { run_id: 'r1', operator_id: 'load', code: 'fewer_rows', message: 'only 3' }
+  const items = [{ kind, subject: 'etl', count: 1, since: from, ...cause }]
+  const checked = await ask({ items, unknown: [], cut: [], at: to }, 'attention', '--check')
+  expect(checked).toMatchObject({ code, out: expect.stringMatching(text) })
+})
+
 test('dags run sends its due time, and prints warnings', async () => {
   const warning = {
     code: 'repeated_interval',

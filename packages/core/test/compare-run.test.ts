@@ -79,14 +79,14 @@ test.each([
   ['an upload is missed twice', 'abbcdde', 'aaaaaaa', [2, 5]],
   ['one of two feeds stops', 'abcdd', 'abcde', [4]],
   ['nothing ever changes', 'aaaaaaaa', 'aaaaaaaa', [1, 2, 3]],
-  ['the feed rests at weekends', 'abcdeeefghijjjklmnooopqrsttt', 'a'.repeat(28), [5, 6, 12, 13]],
 ])('unchanged inputs when %s', (_name, orders, shops, flagged) => {
   const runs = orders
     .split('')
     .map((content, index) => [fileOf('shops', shops[index], 10), fileOf('orders', content)])
-  expect(replay(runs)).toEqual(flagged.map((index) => `${index} orders input_unchanged`))
+  for (const stepMs of [60_000, 7 * dayMs])
+    expect(replay(runs, { stepMs })).toEqual(flagged.map((index) => `${index} orders input_unchanged`))
 })
 
 test('a lookup table is not blamed when the new rows come from a source that cannot be compared', () => {
-  expect(replay(repeat(3, [fileOf('shops', 'a')]), { hasOtherSources: true })).toEqual([])
+  expect(replay(repeat(3, [fileOf('shops', 'a')]), { hasOtherSources: true, stepMs: 7 * dayMs })).toEqual([])
 })

@@ -87,3 +87,27 @@ test.each([
   expect(tally.flagged / tally.runs).toBeLessThanOrEqual(0.01)
   expect(tally.clearNamed / tally.clear).toBeGreaterThanOrEqual(0.95)
 })
+
+test.each([
+  ['daily', 24, () => true],
+  ['hourly', 1, () => true],
+  ['office-hours', 1, (hour) => hour >= 9 && hour <= 17],
+])('%s: a feed may rest at weekends, but is named within a week once it stops', (name, step, isOpen) => {
+  const tally = { runs: 0, flagged: 0 }
+  for (let firstDay = 0; firstDay < 7; firstDay++) {
+    let [history, content, reports] = [null, -1, 0]
+    for (let hour = 0; hour < 9 * 168; hour += step) {
+      const hasStopped = hour >= 8 * 168
+      if (!hasStopped && (firstDay + Math.floor(hour / 24)) % 7 < 5 && isOpen(hour % 24)) content = hour
+      // The clocks go back after four weeks.
+      const at = ((hour + Number(hour >= 4 * 168)) * dayMs) / 24
+      const judged = judge(history, { at, rows: 1_000, nulls: 0, content })
+      history = judged.history
+      if (hasStopped) reports += judged.verdicts.length
+      else [tally.runs, tally.flagged] = [tally.runs + 1, tally.flagged + judged.verdicts.length]
+    }
+    expect(reports).toBe(3)
+  }
+  process.stdout.write(`${name}: ${JSON.stringify(tally)}\n`)
+  expect(tally.flagged / tally.runs).toBeLessThanOrEqual(0.01)
+})

@@ -149,13 +149,15 @@ export const attentionCommand: AddCommands = (program, cli) => {
     .jsonNote('Also printed when `--check` finds something (exit code 1).')
     .option('--days <count>', 'how far to look back for failures (default: 7)', wholeNumber)
     .option('--all', 'also list the acknowledged items')
-    .option('--check', 'exit code 1 if anything needs attention, or a source could not be read')
+    .option('--check', 'exit code 1 if anything but a verdict needs attention, or a source could not be read')
     .action(async (flags: AttentionFlags) => {
       const attention = await (
         await connect(flags)
       ).getAttention({ team: await loadTeam(flags), days: flags.days, acknowledged: flags.all })
       printResult(cli.io, flags, attention, () => describeAttention(attention, flags, cli.io))
-      const open = attention.items.filter(({ acknowledgement }) => acknowledgement === undefined)
+      const open = attention.items.filter(
+        ({ kind, acknowledgement }) => kind !== 'doubtful_runs' && acknowledgement === undefined,
+      )
       if (flags.check === true && open.length + attention.unknown.length > 0) cli.end('runFailed')
     })
 

@@ -47,15 +47,16 @@ const newerKinds = [
   ['skipped_events', 3, 'schedules', (names: string) => `events of ${names} were skipped`],
   ['missing_sources', 4, 'schedules', (names: string) => `sources of ${names} are missing`],
   ['no_fitting_worker', 4, 'runs', (names: string) => `operators of ${names} fit no live worker`],
-  ['doubtful_runs', 4, 'runs', (names: string) => `runs of ${names} have doubtful results`],
+  ['doubtful_runs', 4, 'runs', null],
   ['worse_model', 4, 'models', (names: string) => `the live error of ${names} is worse`],
 ] as const
 
-/** A client that cannot show an item is still told that all is not well. */
+/** A client that cannot show an item is still told that all is not well. A mere warning has no words, as they would fail its check. */
 export function attentionFor(headers: IncomingHttpHeaders, view: AttentionView): AttentionView {
   if (!isCurrentClient(headers)) return view
   const unknownKinds = newerKinds.filter(([, revision]) => revision > Number(headers[apiRevisionHeader]))
   const hidden = unknownKinds.flatMap(([kind, , source, describe]) => {
+    if (describe === null) return []
     const names = new Set(view.items.flatMap((item) => (item.kind === kind ? [item.subject] : [])))
     const message = `${describe([...names].join(', '))}; upgrade this client to see them`
     return names.size === 0 ? [] : [{ source, message }]

@@ -14,3 +14,9 @@ test.each([
     unknown: [{ source, message: expect.stringContaining('load') }],
   })
 })
+
+test('doubtful runs do not fail the check of an earlier client', () => {
+  const view = { items: [{ kind: 'doubtful_runs', subject: 'sales' }], unknown: [] }
+  expect(attentionFor({ [apiRevisionHeader]: '4' }, view)).toEqual(view)
+  expect(attentionFor({ [apiRevisionHeader]: '3' }, view)).toEqual({ items: [], unknown: [] })
+})

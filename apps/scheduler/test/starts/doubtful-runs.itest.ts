@@ -13,8 +13,8 @@ import { callerOf, documentOf, Installation, patience } from './installation.ts'
 const root = mkdtempSync(join(tmpdir(), 'celeriac-doubts-'))
 const artifacts = artifactLayout(fileUrlOf(root))
 const site = new Installation({}, { artifacts })
-/** Each run of a schedule is judged as if it came a day after the last. */
-const days = new Map()
+/** Each run of a schedule is judged as if it came a week after the last. */
+const weeks = new Map()
 let listQueue
 let isPaused = false
 
@@ -23,8 +23,8 @@ beforeAll(async () => {
   const { listUnjudgedRuns } = site.attentionStore
   listQueue = async (limit) =>
     (await listUnjudgedRuns(limit)).map((run) => {
-      if (!days.has(run.runId)) days.set(run.runId, days.size)
-      return { ...run, createdAt: days.get(run.runId) * 86_400_000 }
+      if (!weeks.has(run.runId)) weeks.set(run.runId, weeks.size)
+      return { ...run, createdAt: weeks.get(run.runId) * 7 * 86_400_000 }
     })
   site.attentionStore.listUnjudgedRuns = async (limit) => (isPaused ? [] : listQueue(limit))
 })

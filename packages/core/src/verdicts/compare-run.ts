@@ -109,7 +109,7 @@ export function compareRun(
   const compared = run.tables.map((table) => {
     const earlier = acceptFlagged(findTableHistory(history, table), acknowledged)
     const deviations = findDeviations(table, earlier.days, earlier.columns)
-    const changes = table.source && recordRead(earlier.changes, table.source)
+    const changes = table.source && recordRead(earlier.changes, table.source, run.at)
     return {
       table,
       deviations,

@@ -1,4 +1,5 @@
 /** Tells a feed that has stopped from a lookup table, by how often each has changed so far. */
+import type { Instant } from '../encoding/json.ts'
 
 export interface SourceContent {
   readonly fingerprint: string
@@ -14,6 +15,12 @@ export interface ChangeHistory {
   readonly reads: number
   /** The same number for each earlier content, oldest first. */
   readonly earlierReads: readonly number[]
+  /** How many of the reads came when new content was overdue. */
+  readonly overdueReads: number
+  /** When the input was first read, in hours since 1970. */
+  readonly firstHour: number
+  /** The hours in which a run found new content, in the two weeks up to the last of them. */
+  readonly changeHours: readonly number[]
 }
 
 interface Input {
@@ -25,22 +32,55 @@ interface Input {
 const keptChanges = 28
 const changesOfFeed = 3
 const mostReports = 3
+const weekHours = 168
+const longestRestHours = 96
+/** This ends before the second run of a daily schedule. */
+const trialHours = 20
+/** Deliveries vary a little, and clocks change. */
+const slackHours = 2
 
 export function recordRead(
   history: ChangeHistory | undefined,
   { fingerprint }: SourceContent,
+  at: Instant,
 ): ChangeHistory {
-  if (history?.fingerprint === fingerprint) return { ...history, reads: history.reads + 1 }
-  const earlierReads = history ? [...history.earlierReads, history.reads].slice(-keptChanges) : []
-  return { fingerprint, reads: 1, earlierReads }
+  const hour = Math.floor(at / 3_600_000)
+  const fresh = { fingerprint, reads: 1, overdueReads: 0 }
+  if (history === undefined) return { ...fresh, earlierReads: [], firstHour: hour, changeHours: [] }
+  const { reads, earlierReads, overdueReads, changeHours } = history
+  if (history.fingerprint !== fingerprint)
+    return {
+      ...history,
+      ...fresh,
+      earlierReads: [...earlierReads, reads].slice(-keptChanges),
+      changeHours: [...changeHours.filter((each) => each < hour && each > hour - 2 * weekHours), hour],
+    }
+  const isOverdue =
+    overdueReads > 0 || (reads + 1 >= 2 * countUsualReads(history) && !isResting(history, hour))
+  return { ...history, reads: reads + 1, overdueReads: overdueReads + Number(isOverdue) }
 }
 
-/** The longest pauses are ignored, so that a missed delivery does not excuse the next one. Weekends are frequent enough to count. */
-function isOverdue({ reads, earlierReads }: ChangeHistory): boolean {
+/** The longest pauses are ignored, so that a missed delivery does not excuse the next one. */
+function countUsualReads({ earlierReads }: ChangeHistory): number {
   const ignored = Math.max(1, Math.floor(earlierReads.length / 8))
-  const limit = 2 * (earlierReads.toSorted((a, b) => b - a)[ignored] ?? 1)
-  return reads >= limit && reads < limit + mostReports
+  return earlierReads.toSorted((a, b) => b - a)[ignored] ?? 1
 }
+
+/**
+ * A short pause counts as a night or a weekend, unless the same time of the last two weeks brought new content.
+ * Somebody who tries out a new schedule gets the verdict at once.
+ */
+function isResting({ reads, firstHour, changeHours }: ChangeHistory, hour: number): boolean {
+  const since = changeHours.at(-1) ?? firstHour
+  if (hour - firstHour < trialHours || hour - since > longestRestHours) return false
+  const canWaitForNextRun = (hour - since) / reads <= slackHours
+  const until = canWaitForNextRun ? hour - slackHours : hour
+  const isMissed = (expected: number): boolean => expected > since + slackHours && expected <= until
+  return !changeHours.some((each) => isMissed(each + weekHours) || isMissed(each + 2 * weekHours))
+}
+
+const isReported = ({ overdueReads }: ChangeHistory): boolean =>
+  overdueReads > 0 && overdueReads <= mostReports
 
 /** If a run has read nothing new at all, its main input counts as a feed: the one that changed most often, or the largest. */
 export function findUnchangedInputs<T extends Input>(inputs: readonly T[], hasOtherSources: boolean): T[] {
@@ -49,7 +89,7 @@ export function findUnchangedInputs<T extends Input>(inputs: readonly T[], hasOt
   const [main] = inputs.toSorted((a, b) => countChanges(b) - countChanges(a) || b.rows - a.rows)
   const isFeed = (input: T): boolean =>
     countChanges(input) >= changesOfFeed || (isAllOld && input === main && input.source.isFile)
-  return inputs.filter((input) => input.rows > 0 && isFeed(input) && isOverdue(input.changes))
+  return inputs.filter((input) => input.rows > 0 && isFeed(input) && isReported(input.changes))
 }
 
 export function describeUnchanged({ source: { dataset }, changes: { reads } }: Input): string {
