@@ -12,8 +12,7 @@ afterAll(() => site.stop())
 // followers.slow.ts plays every mishap in every rhythm.
 test.for<[string, number, string[]]>([
   ['sources with the same times', 0, ['failure of one source', 'failure of the other']],
-  ['sources with other times', 1, ['failure of one source', 'rerun']],
-  ['sources whose waits are starved', 5, ['starved wait']],
+  ['sources with other times', 1, ['failure of one source']],
 ])('a follower of %s reports each row once, or attention names it', ([, seed, mishaps]) =>
   checkFollowers(site, seed, mishaps),
 )
@@ -35,7 +34,7 @@ async function celeriac(command: string): Promise<string> {
   return out + err
 }
 
-test('a held due time misses its deadline, is explained, and can be released', async () => {
+test('a held due time misses its deadline, is explained, can be released, and is then out of date', async () => {
   await reach('2023-05-01T00:05:00Z')
   const hourly = { cron: '@hourly', catch_up: 'all', end_at: '2023-05-01T02:00:00Z' }
   const late = { notify: { on_deadline: 'on-call', deadline: '1h' } }
@@ -65,9 +64,30 @@ test('a held due time misses its deadline, is explained, and can be released', a
   expect(await celeriac('backfill covered --from 2023-04-30 --to 2023-04-30')).toContain(
     'the source broken has not covered',
   )
+
+  const failure = (await site.listRuns('broken'))[0]!.id
+  await site.call('PUT', 'teams/vault')
+  await site.call('POST', 'teams/vault/moves', { objects: [{ kind: 'dag', name: 'broken' }] })
+  for (const isPrivate of [true, false]) {
+    await site.call('PUT', 'teams/vault', { private: isPrivate })
+    expect(JSON.stringify(await site.call('GET', 'schedules/covered')).includes(failure)).toBe(!isPrivate)
+  }
+
   await site.call('POST', 'schedules/covered/release')
   await site.settle()
   expect(await site.listRuns('covered')).toHaveLength(1)
+
+  // The released run has not seen the hour that is filled now, but the next one starts after its own.
+  site.scripts.delete('broken')
+  await site.call('POST', `runs/${failure}/rerun`, {})
+  await expect.poll(() => site.listRuns('covered')).toHaveLength(2)
+  await site.settle()
+  expect(await site.listItems('covered')).toMatchObject([
+    { kind: 'stale_runs', count: 1, intervals: [{ end: '2023-05-01T01:00:00.000Z' }] },
+  ])
+  await celeriac('backfill covered --from 2023-05-01T01:00:00Z --to 2023-05-01T01:00:00Z --reprocess all')
+  await site.settle()
+  expect(await site.listItems('covered')).toEqual([])
 })
 
 test('a run by hand stands in for a daily source only without an edition, and with a warning', async () => {

@@ -1,4 +1,4 @@
--- compatible: adds a column with a default, an index and functions. Only schedules with both due times and sources hold firings, and older releases cannot create those.
+-- compatible: adds a column with a default, an index, functions and a trigger. Only schedules with both due times and sources hold firings, and older releases cannot create those.
 
 ALTER TABLE "schedule_firings" ADD COLUMN "is_held" boolean DEFAULT false NOT NULL;
 
@@ -38,7 +38,8 @@ BEGIN
 		WHERE f.after_enabled IS NOT NULL AND f.spec -> 'after' @> jsonb_build_array(jsonb_build_object('dag', n))
 			AND f.after_enabled AND f.spec ?| ARRAY['cron', 'every', 'solar']
 		OFFSET 0
-	) s;
+	) s
+	WHERE OLD.state <> 'succeeded' OR NEW.finished_at <> OLD.finished_at;
 	IF v_name IS NULL THEN
 		RETURN NULL;
 	END IF;
@@ -132,7 +133,7 @@ BEGIN
 	END IF;
 	-- A run without a due time stands for the moment of its submission.
 	v_at := to_char(NEW.created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
-	PERFORM write_events(find_run_listeners(n, NEW), 'dag:' || n, v_facts || jsonb_build_object(
+	v_facts := v_facts || jsonb_build_object(
 		'times', coalesce(NEW.context - 'parameters', jsonb_build_object(
 			'due_at', v_at, 'due_date', left(v_at, 10), 'interval_start', v_at, 'interval_end', v_at,
 			'interval_date', left(v_at, 10)
@@ -159,7 +160,12 @@ BEGIN
 			JOIN datasets d ON d.id = (w.facts ->> 'id')::bigint
 			ORDER BY d.id, w.finished_at DESC, w.ordinal DESC
 		))
-	)) FROM unnest(v_names) n;
+	);
+	-- A beat of release 0.4.0 would fire on a backfill that the schedule has not asked for, but discards an unknown source.
+	PERFORM write_events(asked, 'dag:' || n, v_facts), write_events(
+		ARRAY(SELECT unnest(find_run_listeners(n, NEW)) EXCEPT SELECT unnest(asked)),
+		'dag:', v_facts || jsonb_build_object('source', 'dag:' || n)
+	) FROM unnest(v_names) n, find_listeners('dag', to_jsonb(n), v_facts ? 'isBackfill') asked;
 	RETURN NULL;
 END
 $$;
@@ -280,3 +286,19 @@ BEGIN
 	RETURN NULL;
 END
 $$;
+
+CREATE FUNCTION refuse_older_beat() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	IF current_setting('celeriac.ends_follower', true) IS DISTINCT FROM 'on' THEN
+		RAISE check_violation USING MESSAGE = 'a schedule with both due times and sources needs a newer scheduler';
+	END IF;
+	RETURN NEW;
+END
+$$;
+
+CREATE TRIGGER follower_ended BEFORE UPDATE OF next_due_at ON "schedules" FOR EACH ROW
+	WHEN (NEW.next_due_at IS NULL AND NEW.version = OLD.version
+		AND jsonb_typeof(NEW.spec -> 'after') = 'array' AND NEW.spec ?| ARRAY['cron', 'every', 'solar'])
+	EXECUTE FUNCTION refuse_older_beat();

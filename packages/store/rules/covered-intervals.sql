@@ -79,7 +79,8 @@ BEGIN
 		WHERE f.after_enabled IS NOT NULL AND f.spec -> 'after' @> jsonb_build_array(jsonb_build_object('dag', n))
 			AND f.after_enabled AND f.spec ?| ARRAY['cron', 'every', 'solar']
 		OFFSET 0
-	) s;
+	) s
+	WHERE OLD.state <> 'succeeded' OR NEW.finished_at <> OLD.finished_at;
 	IF v_name IS NULL THEN
 		RETURN NULL;
 	END IF;

@@ -73,6 +73,10 @@ const wordings: Record<
     `schedule ${subject} holds ${counted(count, 'due time')}, because intervals of ${source} are missing`,
     `explain ${quoted(subject)}`,
   ],
+  stale_runs: ({ subject, count, run_id: run }) => [
+    `schedule ${subject} has ${counted(count, 'run')} whose sources have run since; backfill that time with --reprocess all`,
+    `status ${run}`,
+  ],
   missing_intervals: ({ subject, count, backfill }) => [
     `schedule ${subject} has not covered ${counted(count, 'due time')}`,
     backfill === undefined ? `schedules show ${quoted(subject)}` : formatBackfill(backfill),

@@ -46,6 +46,7 @@ const newerKinds = [
   ['failed_items', 3, 'runs', (names: string) => `items of ${names} have failed`],
   ['skipped_events', 3, 'schedules', (names: string) => `events of ${names} were skipped`],
   ['missing_sources', 4, 'schedules', (names: string) => `sources of ${names} are missing`],
+  ['stale_runs', 4, 'schedules', (names: string) => `runs of ${names} are out of date`],
   ['no_fitting_worker', 4, 'runs', (names: string) => `operators of ${names} fit no live worker`],
   ['doubtful_runs', 4, 'runs', null],
   ['worse_model', 4, 'models', (names: string) => `the live error of ${names} is worse`],

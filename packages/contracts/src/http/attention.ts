@@ -18,6 +18,7 @@ const kinds = {
   held_schedule: 'the schedule `subject` waits for a due time that failed; `count` firings wait behind it',
   missing_sources:
     '`count` due times of the schedule `subject` wait for `intervals` that the DAG `source` has not covered',
+  stale_runs: '`count` runs of the schedule `subject` ended before a source last ran for their `intervals`',
   missing_intervals: 'no run has covered `count` due times of the schedule `subject`',
   parked_messages: '`count` messages are parked',
   undelivered_notifications: '`count` notifications did not reach the target `subject`',

@@ -216,11 +216,11 @@ export interface ScheduleStore {
     readonly range?: Interval | undefined
     readonly limit?: number
   }): Promise<readonly AwaitedInterval[]>
-  /** Hands held firings over to `overlap`, and deletes the events. Writes nothing and returns false if the entry was edited. */
+  /** Hands held firings over to `overlap`, and takes the news. Writes nothing and returns false if the entry or its news changed. */
   releaseFirings(request: {
     readonly schedule: ScheduleRecord
     readonly firingIds: readonly string[]
-    readonly eventIds: readonly string[]
+    readonly news?: FireRequest['news']
   }): Promise<boolean>
   /** Firings of an entry, the latest due time first. */
   listFirings(query: {

@@ -177,7 +177,6 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
         store.releaseFirings({
           schedule: await scheduleOf(store, 'schedule-1'),
           firingIds: [md5Uuid('waiting1/1')],
-          eventIds: [md5Uuid('event')],
         }),
     },
   ],

@@ -48,7 +48,7 @@ export function exercisePrevious(use: () => StoreUnderTest): void {
       scheduleId: schedule.id,
       range: { startAt: hourMs, endAt: 9 * hourMs },
     })
-    const request = { schedule, firingIds: later.map(({ id }) => id), eventIds: [] }
+    const request = { schedule, firingIds: later.map(({ id }) => id) }
     expect(await store.releaseFirings({ ...request, schedule: { ...schedule, version: 9 } })).toBe(false)
     expect([await isListed(), await store.releaseFirings(request), await isListed()]).toEqual([
       false,
@@ -69,6 +69,18 @@ export function exercisePrevious(use: () => StoreUnderTest): void {
     })
     expect(await store.listHeldFirings({ scheduleId: schedule.id })).toEqual([])
     await store.deleteSchedule(schedule.name)
+  })
+
+  test('only a beat that can hold firings ends a schedule with due times and sources', async () => {
+    const { store, sql } = use()
+    const schedule = await store.createSchedule(
+      aSchedule({ spec: { every: '1h', after: [{ dag: 'source' }] } }),
+    )
+    await expect(sql(`update schedules set next_due_at = null where id = '${schedule.id}'`)).rejects.toThrow(
+      /newer scheduler/,
+    )
+    await store.fireSchedule(aFireRequest(schedule, { due: [], nextDueAt: null }))
+    expect(await store.deleteSchedule(schedule.name)).toMatchObject({ nextDueAt: null })
   })
 
   describe('after: previous', () => {

@@ -28,6 +28,7 @@ export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
   no_fitting_worker: 'dag',
   held_schedule: 'schedule',
   missing_sources: 'schedule',
+  stale_runs: 'schedule',
   missing_intervals: 'schedule',
   paused_pool: 'pool',
   worse_model: 'model',

@@ -12,6 +12,9 @@ import {
   type TaskHistoryStore,
   type UnplacedWork,
   type WorkerGroup,
+  mergeIntervals,
+  waitsForCoverage,
+  type ScheduleRecord,
 } from '@celeriac/core'
 import type { SetAsideWorker } from '@celeriac/engine'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
@@ -20,6 +23,7 @@ import type { Recorder } from '@celeriac/task-history'
 import { inParallel } from '../schedules/in-parallel.ts'
 import { findMissingIntervals, intervalViews, maxCountedDueTimes } from '../schedules/missing-intervals.ts'
 import { findHolds, overlapsAny } from '../schedules/source-coverage.ts'
+import { findStaleRuns } from '../schedules/stale-runs.ts'
 
 export interface SourceDeps {
   readonly store: Store
@@ -196,11 +200,30 @@ async function listMissingIntervals(deps: SourceDeps, { since }: FailureWindow):
   return items.toSorted((a, b) => String(a.subject).localeCompare(String(b.subject)))
 }
 
+async function listStaleRuns(follower: ScheduleRecord, store: Store): Promise<AttentionItem[]> {
+  const events = (await store.findScheduleWaits([follower.id])).get(follower.id)?.events ?? []
+  const runs = await findStaleRuns(follower, events, store)
+  if (runs[0] === undefined) return []
+  const changes = runs.map(({ event }) => event.at)
+  return [
+    {
+      kind: 'stale_runs',
+      subject: follower.name,
+      count: runs.length,
+      since: isoOf(Math.min(...changes)),
+      last_at: isoOf(Math.max(...changes)),
+      run_id: runs[0].id,
+      intervals: intervalViews(mergeIntervals(runs)),
+    },
+  ]
+}
+
 /** A follower that only waits for runs which are under way needs nobody. */
-async function listMissingSources({ store }: SourceDeps): Promise<FoundItem[]> {
+async function listFollowerItems({ store }: SourceDeps): Promise<FoundItem[]> {
   const items: FoundItem[] = []
   await inParallel(await store.listEventSchedules(), schedulesAtOnce, async (follower) => {
     if (!follower.isEnabled || items.length > maxItemsPerSource) return
+    if (waitsForCoverage(follower)) items.push(...(await listStaleRuns(follower, store)))
     for (const { source, schedule, held, missing } of (await findHolds(follower, store)).shortfalls) {
       const stuck = held.filter((each) => overlapsAny(each, missing))
       if (stuck[0] === undefined) continue
@@ -231,7 +254,7 @@ const schedules: Source = async (deps, window) => {
   const [failing, held, followers, missing, skipped] = await Promise.all([
     store.listFailingSchedules(maxStreak),
     store.listHeldSchedules(),
-    listMissingSources(deps),
+    listFollowerItems(deps),
     listMissingIntervals(deps, window),
     store.groupSkippedEvents(window),
   ])

@@ -129,10 +129,11 @@ async function refuseUncovered({ schedule, steps }: BackfillPlan, { store }: Bac
   if (schedule === null || !waitsForCoverage(schedule)) return
   const needed = steps.flatMap(({ action, context }) => (action === 'run' ? intervalOfTimes(context) : []))
   const [first] = await findShortfalls(schedule, needed, store)
-  const gap = first?.uncovered[0]
+  // The message names an interval of this DAG, because the source may have become private.
+  const gap = first?.held[0]
   if (first === undefined || gap === undefined) return
   throw backfillRefused(
-    `the source ${first.source.name} has not covered ${isoOf(gap.startAt)} to ${isoOf(gap.endAt)}; backfill it first, or give the due times with --cron (over HTTP: when) to run without it`,
+    `the source ${first.source.name} has not covered all of ${isoOf(gap.startAt)} to ${isoOf(gap.endAt)}; backfill it first, or give the due times with --cron (over HTTP: when) to run without it`,
   )
 }
 

@@ -20,6 +20,7 @@ import { withTrace } from '../runs/run-trace.ts'
 import { findScheduledDag } from '../schedules/coverage.ts'
 import { findPairing, type Pairing } from '../schedules/dag-sources.ts'
 import { findPartner, findShortfalls, overlapsAny } from '../schedules/source-coverage.ts'
+import { findStaleRuns } from '../schedules/stale-runs.ts'
 import { findTimesRead } from '../schedules/times-read.ts'
 import { findStarter } from '../schedules/resolve-start.ts'
 import { eventFiringId } from '../schedules/schedule-times.ts'
@@ -62,9 +63,10 @@ export async function fireEvents(deps: BeatDeps, signal: AbortSignal): Promise<O
 /** An event names the interval that a source has covered. One without times asks for a look at all held firings. */
 async function releaseCovered(
   schedule: ScheduleRecord,
-  events: readonly PendingEvent[],
+  read: readonly PendingEvent[],
   store: Store,
 ): Promise<boolean> {
+  const events = read.filter(({ isSeen }) => !isSeen)
   const news = events.flatMap(({ times }) => (times ? intervalOfTimes(times) : []))
   const range =
     news.length < events.length
@@ -76,7 +78,9 @@ async function releaseCovered(
   const held = await store.listHeldFirings({ scheduleId: schedule.id, range })
   const gaps = (await findShortfalls(schedule, held, store)).flatMap(({ uncovered }) => uncovered)
   const firingIds = held.filter((each) => !overlapsAny(each, gaps)).map(({ id }) => id)
-  return store.releaseFirings({ schedule, firingIds, eventIds: events.map(({ id }) => id) })
+  // An event is kept for as long as it shows that a run is out of date.
+  const kept = (await findStaleRuns(schedule, read, store)).map(({ event }) => event)
+  return store.releaseFirings({ schedule, firingIds, news: { read, kept } })
 }
 
 async function requestOf(

@@ -137,7 +137,7 @@ export async function releaseSchedule(name: string, store: Store): Promise<Sched
       throw refuse(
         'no due time of the schedule waits only for missing intervals; let the runs of its sources end first',
       )
-    if (await store.releaseFirings({ schedule, firingIds, eventIds: [] })) return schedule
+    if (await store.releaseFirings({ schedule, firingIds })) return schedule
     throw refuse('the schedule has just been changed; try again')
   }
   if (blocker === null) throw refuse('the schedule does not wait for an earlier due time')

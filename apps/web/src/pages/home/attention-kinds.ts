@@ -86,6 +86,7 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
   failed_firings: { icon: CalendarX, tone: 'bad', next: schedule },
   skipped_events: { icon: CalendarX, tone: 'warn', next: schedule },
   missing_sources: { icon: CalendarClock, tone: 'warn', next: schedule },
+  stale_runs: { icon: CalendarClock, tone: 'warn', next: (item) => run(item) ?? schedule(item) },
   held_schedule: { icon: CalendarClock, tone: 'warn', next: schedule, example: run },
   missing_intervals: { icon: CalendarX, tone: 'warn', next: schedule },
   undelivered_notifications: {

@@ -3,7 +3,7 @@ import { encodeExact, type JsonObject } from '@celeriac/core'
 import { usualSchedule } from '@celeriac/dag'
 import { readKey, setSchedule } from '../../document/commands/index.ts'
 import type { DagDocument } from '../../document/document.ts'
-import { objectIn } from '../../document/json.ts'
+import { isList, objectIn } from '../../document/json.ts'
 import { newForm, whenFieldsOf, whenOf, type ScheduleForm } from './schedule-form.ts'
 import { textOf } from './schedule-times.ts'
 
@@ -43,7 +43,9 @@ export function writeForm(
   if (change.overlap !== undefined) return setSchedule(document, { ...schedule, overlap: change.overlap })
   if (change.catchUp !== undefined) return setSchedule(document, { ...schedule, catch_up: change.catchUp })
   if (change.kind === 'after') return form.kind === 'after' ? document : setSchedule(document, undefined)
-  const { cron: _cron, timezone: _zone, every: _every, solar: _solar, ...settings } = schedule
+  const { cron: _cron, timezone: _zone, every: _every, solar: _solar, after, ...settings } = schedule
   const times = whenOf({ ...form, ...change }) as JsonObject
-  return setSchedule(document, { ...times, ...settings })
+  // A schedule with times cannot follow a data set or a model.
+  const fits = after === 'previous' || (isList(after) && after.every((source) => 'dag' in objectIn(source)))
+  return setSchedule(document, { ...times, ...(fits && { after }), ...settings })
 }

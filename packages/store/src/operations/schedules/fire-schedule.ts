@@ -45,6 +45,9 @@ export const fireSchedule: Operation<'fireSchedule'> = async (database, request)
     await startDeadlines(db, request.schedule, request.deadlines ?? [])
     const fire = request.cause === 'manual' ? fireNow : isToBeHeld(request) ? hold : fireInOrder
     firings.push(...(await fire(db, request)))
+    // The trigger follower_ended keeps older releases from ending such an entry.
+    if (request.nextDueAt === null && waitsForCoverage(request.schedule))
+      await rowsOf(db, sql`select set_config('celeriac.ends_follower', 'on', true)`)
     if (request.cause !== 'manual') await moveOn(db, request)
     return { kind: 'fired', firings }
   })

@@ -8,6 +8,7 @@ import type { Operation, Queryable, Statement } from '../../database.ts'
 import { epochMsText } from '../../schema/columns.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { settleActiveFirings } from './active-firings.ts'
+import { takeNews } from './events.ts'
 
 // Index: `schedule_firings_waiting`.
 const held: Statement = {
@@ -28,17 +29,16 @@ export const listHeldFirings: Operation<'listHeldFirings'> = (
 const isAmong = (ids: readonly string[]) => sql`id = any(${`{${ids.join(',')}}`}::uuid[])`
 const isWaiting = ({ id }: ScheduleRecord) => sql`schedule_id = ${id}::uuid and state = 'waiting'`
 
-export const releaseFirings: Operation<'releaseFirings'> = (database, { schedule, firingIds, eventIds }) =>
+export const releaseFirings: Operation<'releaseFirings'> = (database, { schedule, firingIds, news }) =>
   database.transaction(async (db) => {
     const locked = await rowsOf(
       db,
       sql`select 1 from schedules where id = ${schedule.id}::uuid and version = ${schedule.version} for update`,
     )
-    if (locked.length === 0) return false
+    if (locked.length === 0 || (news !== undefined && !(await takeNews(db, schedule, news)))) return false
     const released = await rowsOf(
       db,
       sql`
-        with used as (delete from schedule_events where ${isAmong(eventIds)})
         update schedule_firings set is_held = false where ${isWaiting(schedule)} and is_held and ${isAmong(firingIds)} returning 1`,
     )
     if (released.length > 0) await applyOverlap(db, schedule)
