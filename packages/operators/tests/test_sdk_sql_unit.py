@@ -62,12 +62,12 @@ def test_sql_operators_run_on_the_connection_of_the_test_each_time(shop):
 def test_sql_operators_never_use_a_connection_from_the_environment(shop, tmp_path, monkeypatch):
     monkeypatch.setenv("CELERIAC_CONNECTION_SHOP", shop["shop"])
 
-    @dag
+    @dag(edition=2027)
     def load():
         ops.write_sql(ops.sql(query="SELECT 1 AS n"), connection="shop", table="t")
         ops.execute_sql(connection="shop", sql="CREATE TABLE u (n int)")
 
-    load.test(inputs={"execute_sql": {}}, allow_writes=True)
+    load.test(inputs={"execute_sql": {}})
     with pytest.raises(CeleriacError, match="connections="):
         load.test()
     assert not (tmp_path / "shop.db").exists()
@@ -78,15 +78,25 @@ def fetch(ctx: StepContext) -> pd.DataFrame:
     return pd.DataFrame({"n": [1]})
 
 
-@pytest.mark.parametrize("allowed", [False, True])
+@pytest.mark.parametrize("settings", [{}, {"edition": 2027}])
 @pytest.mark.parametrize("other_use", ["python", "replaced", None])
-def test_a_connection_that_an_older_test_may_have_supplied_is_not_written(shop, tmp_path, allowed, other_use):
-    @dag
+def test_a_connection_that_an_older_test_may_have_supplied_is_not_written(shop, tmp_path, settings, other_use):
+    @dag(**settings)
     def load():
         rows = fetch() if other_use == "python" else ops.sql(query="SELECT 1 AS n")
         ops.write_sql(rows, connection="shop", table="t")
         if other_use == "replaced":
             ops.execute_sql(connection="shop", sql="DROP TABLE nothing")
 
-    load.test(connections=shop, inputs={"execute_sql": {}} if other_use == "replaced" else {}, allow_writes=allowed)
-    assert (tmp_path / "shop.db").exists() == (allowed or other_use is None)
+    load.test(connections=shop, inputs={"execute_sql": {}} if other_use == "replaced" else {})
+    assert (tmp_path / "shop.db").exists() == bool(settings)
+
+
+def test_a_check_does_not_pass_on_rows_that_were_not_written(shop):
+    @dag
+    def load():
+        written = ops.write_sql(ops.sql(query="SELECT 1 AS n"), connection="shop", table="t")
+        ops.check_sql(connection="shop", query="SELECT * FROM t").after(written)
+
+    with pytest.raises(CeleriacError, match="edition=2027"):
+        load.test(connections=shop)

@@ -84,7 +84,6 @@ class Testable(ABC):
         interval: tuple[datetime.datetime, datetime.datetime] | None = None,
         check: bool = True,
         connections: Mapping[str, str | Mapping[str, Any]] | None = None,
-        allow_writes: bool = False,
     ) -> Run:
         """Runs the DAG in this process, without a server. Raises RunFailed unless it succeeds or `check` is false.
 
@@ -94,12 +93,10 @@ class Testable(ABC):
             interval: The previous due time and that of this run. Both are the current time by default.
             connections: By name, as a worker's variable would define them. SQL operators really run on these.
                 Only Python operators get any other from its variable.
-            allow_writes: Lets `write_sql` write even to a connection that otherwise serves only Python operators
-                or replaced SQL operators.
         """
         from .testing.walk import Walk
 
-        walk = Walk(self.compile(), parameters or {}, inputs or {}, interval, connections or {}, allow_writes)
+        walk = Walk(self.compile(), parameters or {}, inputs or {}, interval, connections or {})
         return walk.run().wait(progress=False, check=check)
 
 

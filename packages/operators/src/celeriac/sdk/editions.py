@@ -12,7 +12,7 @@ from .expressions import omit_none
 
 DEPLOYERS = ("deploy", "spark_deploy", "algo_local_model_deploy", "algo_dc_model_deploy")
 _DEFAULTS: dict[int, Json] = {
-    2027: {"frames": "pandas", "require_inputs": True, "list_answers": True, "rare_positive": True}
+    2027: {"frames": "pandas", "require_inputs": True, "list_answers": True, "rare_positive": True, "tests_write": True}
 }
 
 

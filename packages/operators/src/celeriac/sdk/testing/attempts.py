@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Iterable, Mapping
-from dataclasses import asdict, dataclass
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ...artifacts.tables import read_sidecar
@@ -44,8 +44,10 @@ class Attempts:
     # The DAG's option `frames`, as a parameter of Python operators.
     frames: Json
     connections: Mapping[str, Definition]
-    # The supplied connections to which `write_sql` must not write.
-    unwritten: Collection[str] = ()
+    # In release 0.4, `write_sql` wrote nothing, so a test without an edition may supply a real database. That release
+    # refused all other SQL operators, so a connection becomes writable once one of them runs on it.
+    writable: set[str]
+    _unwritten: set[str] = field(default_factory=set)
 
     def run(self, name: str, node: Node, wired: Json, look_up: Callable[[str], Any]) -> Json:
         """Raises CeleriacError if the caller must supply something, or else the operator's error."""
@@ -101,9 +103,14 @@ class Attempts:
                 return self._pass_on(name, wired)
             database = f'test(connections={{"{key}": "sqlite:///test.db"}})'
             raise _ask_for_result(node, f"a test does not run {name} without a database, as in {database}")
-        if algo_name == WRITE_SQL and key in self.unwritten:
-            notify(f'to let {name} write to the connection "{key}" of this test, pass allow_writes=True')
+        advice = f'to let write_sql write to the connection "{key}" of this test, give the DAG edition=2027'
+        if algo_name == WRITE_SQL and key not in self.writable:
+            notify(advice)
+            self._unwritten.add(key)
             return self._pass_on(name, wired)
+        if key in self._unwritten:
+            raise _ask_for_result(node, f"{name} would miss rows that were not written ({advice})")
+        self.writable.add(key)
         try:
             return self.workspace.execute(name, algo_name, params, wired, self._load_connections(name, [key]))
         except NotYet as wait:

@@ -1,12 +1,11 @@
-"""Decides which SQL operators a test runs. They use only connections that it supplies, never those of variables."""
+"""Prepares SQL operators for a test. They use only connections that it supplies, never those of variables."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Container, Iterable
+from collections.abc import Callable
 from typing import Any
 
-from ...connections.named_connections import list_connection_names
 from ...errors import InvalidParams
 from ..errors import Json
 from ..graph import Node
@@ -39,23 +38,3 @@ def bind_values(written: Json, look_up: Callable[[str], Any]) -> Json:
         except InvalidParams:
             continue  # It stands in a comment, or filling in the operator's arguments would have failed.
     return params | statements | {"parameters": values}
-
-
-def may_expect_no_writes(connection: str, nodes: Iterable[Node], replaced: Container[str]) -> bool:
-    """Whether the test may date from when `write_sql` wrote nothing, so that its connection may be a real one.
-
-    Such a test had to replace all other SQL operators, and supplied connections for Python operators.
-    """
-    has_other_use = False
-    for node in nodes:
-        call = read_sql_call(node)
-        if call is None and node.details.get("algo_name") not in ("python", "algo_local_python"):
-            continue
-        names = [str(call[1].get("connection"))] if call else list(list_connection_names(node.details["params"]))
-        if not any(name.lower() == connection or "${{" in name for name in names):
-            continue
-        if call is None or node.id in replaced or f"{node.id}.0" in replaced:
-            has_other_use = True
-        elif call[0] != WRITE_SQL and "when" not in node.details:
-            return False
-    return has_other_use

@@ -22,7 +22,6 @@ from ..editions import apply_edition, apply_rare_positive
 from ..errors import CeleriacError, Json
 from ..graph import Node
 from .attempts import Attempts, find_manifest
-from .databases import may_expect_no_writes
 from .local_run import LocalRun, Outcome, StoredAnswers
 from .order import Order
 from .references import REFERENCE, Filler, find_owner, read_condition, to_plain
@@ -47,7 +46,6 @@ class Walk:
         inputs: Mapping[Any, Any],
         interval: tuple[dt.datetime, dt.datetime] | None,
         connections: Mapping[str, Definition],
-        allow_writes: bool = False,
     ) -> None:
         registry.forget_user_algorithms()
         content = apply_edition(yaml.safe_load(document.source))
@@ -59,9 +57,8 @@ class Walk:
         self._order = Order(self._nodes)
         self._workspace = Workspace([node.bundle for node in self._nodes.values() if node.bundle], self._fixed.context)
         defaults: dict[str, Any] = {name: content[name] for name in ("frames", "list_answers") if name in content}
-        doubtful = [] if allow_writes else [name.lower() for name in connections]
-        unwritten = [name for name in doubtful if may_expect_no_writes(name, self._nodes.values(), supplied.results)]
-        self._attempts = Attempts(self._workspace, supplied, defaults, connections, unwritten)
+        writable = {name.lower() for name in connections} if content.get("tests_write") else set()
+        self._attempts = Attempts(self._workspace, supplied, defaults, connections, writable)
         self._outcomes: dict[str, Outcome] = {}
         for node in self._nodes.values():
             if source := self._find_source(node.details.get("for_each")):
