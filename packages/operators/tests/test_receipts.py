@@ -54,11 +54,11 @@ def test_the_execution_that_started_last_replaces_the_rows(db):
     assert db.sql("SELECT * FROM t") == [(3,)]
 
 
-def due(created_at, version=2):
+def due(created_at, version=2, name="store"):
     """Those of the run of a due time, which gets the same id when it is created again after a restore."""
     run = "13eabd72-64ff-5d54-8b45-a3d72b585a15"
-    work = {"run_id": run, "created_at": created_at, "operator": "store", "started_at": START + created_at}
-    return {"run_id": run, "operator_id": "store", "work_key": f"{version}.0.{created_at}", "work": work}
+    work = {"run_id": run, "created_at": created_at, "operator": name, "started_at": START + created_at}
+    return {"run_id": run, "operator_id": name, "work_key": f"{version}.0.{created_at}", "work": work}
 
 
 def test_a_due_time_that_runs_again_after_a_restore_appends_nothing(db):
@@ -66,6 +66,16 @@ def test_a_due_time_that_runs_again_after_a_restore_appends_nothing(db):
     assert "no longer knows" in warnings_of(write(db, 1, due(900)))[0]
     assert "other rows" in refusal(write, db, 2, due(900))
     assert db.sql("SELECT * FROM t") == [(1,)]
+
+
+def test_a_writer_that_was_renamed_appends_nothing_after_a_restore(db):
+    for name in ("store", "twin", 'each["a"]'):
+        write(db, 1, due(500, name=name))
+    for name in ("save", 'all["a"]/save'):
+        assert "no longer knows" in warnings_of(write(db, 1, due(900, name=name)))[0]
+    write(db, 1, due(900, name='all["b"]/save'))
+    write(db, 2, due(900, name="added"))
+    assert db.sql("SELECT * FROM t ORDER BY n") == [(1,)] * 4 + [(2,)]
 
 
 def test_a_due_time_that_runs_again_after_a_restore_replaces_its_rows(db):

@@ -274,3 +274,10 @@ def test_a_wait_polls_for_objects_and_fails_on_wrong_credentials(place, monkeypa
     monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "wrong")
     with pytest.raises(StoreRefused):
         look()
+
+
+def test_an_older_due_time_warns_each_time(place):
+    for day, rows, codes in [(2, NEW, []), *[(1, OLD, ["newer_data_overwritten"])] * 2, (2, NEW, [])]:
+        context = {"due_at": f"2026-01-0{day}T00:00:00.000Z", "parameters": {}}
+        result = execute(place.task("a.parquet", rows) | {"context": context})
+        assert [each["code"] for each in result.get("warnings", [])] == codes

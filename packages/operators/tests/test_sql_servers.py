@@ -88,6 +88,17 @@ def loader(db):
 
 
 @only("postgresql")
+def test_due_times_in_any_order_need_no_right_to_read_the_table_or_to_alter_receipts(db, loader):
+    role, url = loader
+    db.write({"n": [0]})
+    db.sql(f"GRANT INSERT, DELETE ON t TO {role}", f"GRANT SELECT, INSERT ON celeriac_writes TO {role}")
+    for day, mode in [(3, "append"), (1, "replace"), (2, "append")]:
+        context = {"due_at": f"2026-01-0{day}T00:00:00.000Z", "parameters": {}}
+        db.write({"n": [day]}, url=url, mode=mode, task={"run_id": f"day{day}", "context": context})
+    assert db.sql("SELECT n FROM t ORDER BY n") == [(1,), (2,)]
+
+
+@only("postgresql")
 def test_a_second_role_is_shown_its_grant_and_then_writes_under_row_level_security(db, loader):
     role, url = loader
     db.write({"n": [-1]})

@@ -82,3 +82,11 @@ def test_a_column_that_nothing_fills_is_named(db):
         assert 'the column "email" of' in warnings_of(db.write({"k": [1]}, **params))[0]
     assert warnings_of(db.write({"k": [2]}, missing_columns="ignore")) == []
     assert warnings_of(db.write({"k": [3], "Email": ["a"]})) == []
+
+
+@only("postgresql")
+def test_a_stored_time_may_be_infinite(db):
+    rows, params = {"k": [dt.date(2026, 1, 1)]}, {"mode": "replace", "where": "k > '2025-01-01'"}
+    write(db, 2, rows, **params)
+    db.sql("INSERT INTO t VALUES ('infinity')")
+    assert "newer data" in write(db, 1, rows, **params)

@@ -9,7 +9,7 @@ import pytest
 
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.spark.writing.folder_log import FolderLog
-from writes import DAYS, FIRST, SECOND, killed_after, run_sql, write
+from writes import DAYS, FIRST, SECOND, check_overwrites, killed_after, run_sql, write
 
 
 @pytest.fixture
@@ -145,3 +145,7 @@ def test_days_replace_the_text_partitions_of_the_same_days(workspace, db):
     run_sql(workspace, f"INSERT INTO {table} VALUES (9, '20250131')")
     with pytest.raises(InvalidInput, match="day=20250131, which the input would write as day=2025-01-31"):
         write(workspace, DAYS, table=table, mode="replace_partitions")
+
+
+def test_an_older_due_time_warns(workspace, db):
+    check_overwrites(workspace, table=f"{db}.t")

@@ -12,7 +12,7 @@ from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.spark.places import open_store
 from celeriac.spark.session import session
 from celeriac.spark.writing.folder_log import FolderLog
-from writes import DAYS, FIRST, SECOND, killed_after, write
+from writes import DAYS, FIRST, SECOND, check_overwrites, killed_after, write
 
 
 @pytest.fixture
@@ -112,3 +112,7 @@ def test_a_partition_that_the_folder_spells_differently_is_refused(workspace, fo
             write(workspace, {"n": [1], "day": [day]}, **target)
     write(workspace, {"n": [1], "day": ["1"]}, **target)
     assert numbers(folder) == [1, 8, 9]
+
+
+def test_an_older_due_time_warns(workspace, folder):
+    check_overwrites(workspace, path=str(folder))

@@ -14,7 +14,7 @@ import pytest
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.spark.writing.postgresql_table import PostgresqlTable
 from sql_servers import URLS, connect, run_sql
-from writes import DAYS, FIRST, SECOND, killed_after, write
+from writes import DAYS, FIRST, SECOND, check_overwrites, killed_after, write
 
 TARGET = {"connection": "shop", "table": "t"}
 
@@ -128,3 +128,8 @@ def test_days_replace_the_rows_that_have_the_same_days_as_text(workspace, sql):
     sql("UPDATE t SET day = replace(day, '-', '/')")
     with pytest.raises(InvalidInput, match="day=2025/01/30, which the input would write as day=2025-01-30"):
         write(workspace, DAYS, **replace)
+
+
+def test_an_older_due_time_warns_and_so_does_a_missing_column(workspace, sql):
+    check_overwrites(workspace, **TARGET)
+    assert 'column "day"' in write(workspace, {"n": [1]}, **TARGET, mode="append").raw["warnings"][0]["message"]

@@ -21,11 +21,21 @@ class Killed(BaseException):
     pass
 
 
-def write(workspace, rows, *, run=None, key="1.0", **params):
+def write(workspace, rows, *, run=None, key="1.0", due=None, **params):
     """`key` is the run's version and the retries used. Without `run`, each call is a new run."""
     source = rows if isinstance(rows, dict) and "uri" in rows else workspace.table(rows)
     more = {"run_id": run or uuid.uuid4().hex, "operator_id": "write", "work_key": f"{key}.1700000000000"}
+    if due:
+        more["context"] = {"due_at": f"2026-01-0{due}T00:00:00.000Z", "parameters": {}}
     return workspace.run("algo_dc_write", params, source, **more)
+
+
+def check_overwrites(workspace, **target):
+    """An older due time warns if it replaces the whole target, or a partition that a later one has written."""
+    some, whole = {"mode": "replace_partitions", "partition_by": ["day"]}, {"mode": "replace"}
+    for due, day, params, warns in [(3, "a", some, 0), (1, "b", some, 0), (2, "a", some, 1), (2, "a", whole, 1)]:
+        result = write(workspace, {"n": [due], "day": [day]}, due=due, **target, **params)
+        assert [each["code"] for each in result.raw.get("warnings", [])] == ["newer_data_overwritten"] * warns
 
 
 def run_sql(workspace, *statements):

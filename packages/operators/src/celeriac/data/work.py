@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from datetime import datetime, timezone
 from typing import Any
 
@@ -47,6 +48,10 @@ class Work:
         # A due time's run has a name-based UUID. After a restore it comes again, with another time of creation.
         is_recurring = work["run_id"][13:15] == "-5"
         self.lasting_ids = [hash_id({**work, "created_at": ""}, operator)] if is_recurring else []
+        # A restore also loses the former names of a writer, so this id has only the values of its items.
+        items = "".join(re.findall(r"\[.*?\](?=/|$)", operator, re.DOTALL))
+        self.nameless_id = hash_id({**work, "created_at": ""}, items) if is_recurring else None
+        self.created_at = str(work["created_at"])
 
     def choose_version(self, replaced: int = 0) -> int:
         """The version of a new receipt under `id`, given that of the receipt which it replaces."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from typing import NamedTuple
 
 from ...context import Context
@@ -40,6 +41,7 @@ class Receipt:
         self._work = Work(ctx, target.name)
         self.id = self._work.id
         self._versions: dict[str, int] = {}
+        self._content_id: str | None = None
         self.table = database.quote_table(_ensure_table(database, target.schema))
         self._table = database.escape_percent(self.table)
 
@@ -58,6 +60,19 @@ class Receipt:
                 return Earlier(work.is_before_rerun(receipt_id, int(version)), content, int(count), run_id)
         return None
 
+    def find_renamed(self, content: str, rows: int) -> Earlier | None:
+        """Looks for an append of the same rows by this due time before a restore, under any operator's id."""
+        work, database = self._work, self._database
+        if work.nameless_id is None:
+            return None
+        row_id = hashlib.sha256(f"{work.nameless_id} {content}".encode()).hexdigest()
+        select = f"SELECT content, run_id FROM {self._table} WHERE id = {database.placeholder}"
+        for created_at, run_id in database.execute(select, row_id):
+            # Two writers of one run may append the same rows on purpose.
+            return None if created_at == work.created_at else Earlier(True, content, rows, run_id, is_forgotten=True)
+        self._content_id = row_id
+        return None
+
     def delete(self) -> None:
         for receipt_id in {self.id, self._work.own_id, *self._work.lasting_ids}:
             self._delete(receipt_id)
@@ -71,6 +86,8 @@ class Receipt:
         versions |= dict.fromkeys(work.lasting_ids, work.run_version)
         for receipt_id, version in versions.items():
             self.insert_row(receipt_id, version, content, rows)
+        if self._content_id is not None:
+            self.insert_row(self._content_id, 0, work.created_at, 0)
 
     def insert_row(self, row_id: str, version: int, content: str, rows: int) -> None:
         values = (row_id, self._ctx.run_id, self._work.label, version, content, rows)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import datetime as dt
 import hashlib
+import itertools
 import json
 import re
 from typing import NamedTuple
@@ -24,7 +25,7 @@ from .target import Target, TargetColumn
 
 MOST_MARKS = 10_000
 WHOLE_TABLE = "all"
-DATE = re.compile(r"\d{4}-\d\d-\d\d([ T][\d:.+Z]+)?")
+DATE = re.compile(r"\d{4}-\d\d-\d\d([ T][\d:.+Z-]+)?")
 TEXT_TYPE = re.compile(r"(character|n?(var)?char|(tiny|medium|long)?text)\b[^\[]*", re.IGNORECASE)
 
 # For each column: its first and last time, or a hash of its only value. Other columns tell no rows apart.
@@ -64,14 +65,19 @@ class WriteOrder:
         """The extent of the rows of a quoted table, or None if there are none."""
         if self._due_at is None:
             return {}
-        database, names = self._database, [column.name for column in columns if _is_ordered(column)]
-        bounds = "".join(f", MIN({name}), MAX({name})" for name in map(database.quote, names))
+        database, ordered = self._database, list(filter(_is_ordered, columns))
+        bounds = ""
+        for column, function in itertools.product(ordered, ("MIN", "MAX")):
+            bound = f"{function}({database.quote(column.name)})"
+            # Python has no value for a time such as PostgreSQL's infinity.
+            is_time = column.type is not None and pa.types.is_temporal(column.type)
+            bounds += f", RTRIM(CAST({bound} AS CHAR(40)))" if is_time else f", {bound}"
         select = f"SELECT COUNT(*){bounds} FROM {table}"
         with database.explaining(where or str(self._target)):
             ((count, *cells),) = database.execute_where(select, where) if where else database.execute(select)
         extent: Extent = {}
-        for at, name in enumerate(names):
-            low, high = map(_spell, cells[2 * at : 2 * at + 2])
+        for at, name in enumerate(each.name for each in ordered):
+            low, high = map(str, cells[2 * at : 2 * at + 2])
             if DATE.fullmatch(low) and DATE.fullmatch(high):
                 extent[name] = sorted([low.replace("T", " "), high.replace("T", " ")])
             elif low == high:
@@ -133,10 +139,6 @@ def _is_ordered(column: TargetColumn) -> bool:
     checks = (pa.types.is_integer, pa.types.is_date, pa.types.is_timestamp)
     is_plain = column.type is not None and any(check(column.type) for check in checks)
     return is_plain or TEXT_TYPE.fullmatch(column.declared) is not None
-
-
-def _spell(cell: object) -> str:
-    return str(cell.astimezone(dt.timezone.utc) if isinstance(cell, dt.datetime) and cell.tzinfo else cell)
 
 
 def _to_digits(text: str, length: int) -> str:

@@ -53,6 +53,8 @@ class TableWrite:
             database.lock(target)
             target = database.resolve(self._name)
             earlier, order = receipt.find(), WriteOrder(self._ctx, database, target, receipt)
+            if earlier is None and self._ctx.params["mode"] == "append" and self._source.rows:
+                earlier = receipt.find_renamed(self._content, self._source.rows)
             # If the table was dropped, the rows that the receipt stands for are gone.
             if earlier is not None and target.columns and self._is_done(earlier, target):
                 order.repeat_warning()

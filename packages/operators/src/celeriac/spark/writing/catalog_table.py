@@ -24,7 +24,7 @@ from ..session import session
 from .checks import convert, require_partition_values, require_staged
 from .folder_log import Change, FolderLog, plan_change
 from .once import Receipt, refuse_existing
-from .partition_names import declare_partition, name_partitions
+from .partition_names import declare_partition, hash_partitions, name_partitions
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
@@ -59,6 +59,9 @@ class CatalogTable:
 
     def mark(self, receipt: Receipt) -> None:
         self._open().store_receipt(receipt)
+
+    def sample_partitions(self) -> list[str]:
+        return hash_partitions(self._frame, self._keys)
 
     def clean(self, receipt: Receipt) -> None:
         for row in self._spark.sql(f"SHOW TABLES IN {self._database} LIKE '{receipt.stage_prefix}*'").collect():

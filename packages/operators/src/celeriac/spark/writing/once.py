@@ -48,6 +48,9 @@ class Target(Protocol):
     def mark(self, receipt: Receipt) -> None:
         """Stores a receipt without rows. Of those with one id, `find` returns the greatest version."""
 
+    def sample_partitions(self) -> list[str]:
+        """Hashes that stand for the partitions of the input."""
+
     def clean(self, receipt: Receipt) -> None:
         """Deletes the stages that the receipt supersedes."""
 
@@ -77,15 +80,24 @@ def write_once(ctx: Context, target: Target) -> None:
 
 
 def _check_order(ctx: Context, target: Target) -> None:
-    """Notes the greatest due time that has written the target, and warns when an older one has replaced it."""
+    """Notes the greatest due time that has written each part of the target, and warns if an older one replaces it."""
     if ctx.due_at is None:
         return
-    mark_id = hashlib.sha256(f"newest {target.name}".encode()).hexdigest()
-    newest, due_s = target.find(mark_id), int(ctx.due_at.timestamp())
-    if newest is None or newest.version < due_s:
-        target.mark(Receipt(mark_id, due_s, ctx.due_at.isoformat(), 0))
-    elif newest.version > due_s and ctx.params["mode"] == "replace":
-        ctx.warn("newer_data_overwritten", describe_overwrite(ctx, target.name, newest.content, newest.content))
+    due_s, mode = int(ctx.due_at.timestamp()), ctx.params["mode"]
+    # Every write marks "any", and a replacement of the whole target marks "all".
+    marked, compared = (["any", "all"], ["any"]) if mode == "replace" else (["any"], [])
+    if mode == "replace_partitions" and (partitions := target.sample_partitions()):
+        marked, compared = ["any", *partitions], ["all", *partitions]
+    later = []
+    for part in dict.fromkeys(marked + compared):
+        mark_id = hashlib.sha256(f"newest {part} {target.name}".encode()).hexdigest()
+        newest = target.find(mark_id)
+        if part in marked and (newest is None or newest.version < due_s):
+            target.mark(Receipt(mark_id, due_s, ctx.due_at.isoformat(), 0))
+        elif part in compared and newest is not None and newest.version > due_s:
+            later.append((newest.version, newest.content))
+    if later:
+        ctx.warn("newer_data_overwritten", describe_overwrite(ctx, target.name, min(later)[1], max(later)[1]))
 
 
 def _create_receipt(ctx: Context, work: Work, earlier: Receipt | None) -> Receipt:

@@ -17,7 +17,7 @@ from ..session import session
 from .checks import require_partition_values, require_staged
 from .folder_log import Change, FolderLog, plan_change
 from .once import Receipt, refuse_existing
-from .partition_names import name_partitions
+from .partition_names import hash_partitions, name_partitions
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame
@@ -43,6 +43,9 @@ class ParquetFolder:
 
     def mark(self, receipt: Receipt) -> None:
         self._log.store_receipt(receipt)
+
+    def sample_partitions(self) -> list[str]:
+        return hash_partitions(self._frame, self._keys)
 
     def clean(self, receipt: Receipt) -> None:
         self._log.clean(receipt)

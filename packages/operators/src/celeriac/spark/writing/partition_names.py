@@ -15,6 +15,8 @@ if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
 
 MIDNIGHT = " 00:00:00"
+# Each costs a few requests to the target.
+MOST_SAMPLED = 16
 
 
 def name_partitions(frame: DataFrame, key: str, present: Collection[str], target: str) -> Column:
@@ -36,6 +38,14 @@ def name_partitions(frame: DataFrame, key: str, present: Collection[str], target
                 column=key,
             )
     return text
+
+
+def hash_partitions(frame: DataFrame, keys: Collection[str]) -> list[str]:
+    """The smallest hashes of the input's partitions, so that two large writes tend to sample the same ones."""
+    spellings = {name.lower(): name for name in frame.columns}
+    names = [key if key in frame.columns else spellings[key.lower()] for key in sorted(keys, key=str.lower)]
+    hashes = frame.select(F.xxhash64(*(column(name).cast("string") for name in names)).alias("hash"))
+    return [str(value) for (value,) in hashes.distinct().orderBy("hash").limit(MOST_SAMPLED).collect()]
 
 
 def declare_partition(frame: DataFrame, key: str) -> str:

@@ -23,7 +23,7 @@ from ..columns import column
 from ..lazy import F
 from ..session import session
 from .once import Receipt, refuse_existing
-from .partition_names import name_partitions
+from .partition_names import hash_partitions, name_partitions
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
@@ -72,6 +72,9 @@ class PostgresqlTable:
 
     def mark(self, receipt: Receipt) -> None:
         self._execute(_lock(self._table), "; ".join(self._plan_receipt(receipt)) + " ON CONFLICT DO NOTHING")
+
+    def sample_partitions(self) -> list[str]:
+        return hash_partitions(self._frame, self._ctx.params["partition_by"])
 
     def clean(self, receipt: Receipt) -> None:
         place = f"schemaname = {_literal(self._schema)} AND tablename LIKE '{receipt.stage_prefix}%'"
