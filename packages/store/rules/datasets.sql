@@ -21,6 +21,7 @@ DECLARE
 	v_name text;
 	v_dag dags;
 	v_owner text;
+	v_newest timestamptz;
 	v_is_held boolean := false;
 BEGIN
 	-- This is not in the trigger's WHEN, which PostgreSQL parses for every commit of the engine.
@@ -92,14 +93,16 @@ BEGIN
 		RETURN NULL;
 	END IF;
 
-	IF v_last.dag_id = v_own.dag_id AND v_last.due_at > v_own.due_at AND v_run.moves_aliases IS NOT TRUE
+	v_newest := greatest(v_last.due_at, v_last.displaced_due_at);
+	IF v_last.dag_id = v_own.dag_id AND v_newest > v_own.due_at AND v_run.moves_aliases IS NOT TRUE
 		AND v_base IS DISTINCT FROM dataset_file(v_current.uri)
 	THEN
+		v_own.displaced_due_at := v_newest;
 		UPDATE operator_tasks t SET result = t.result || jsonb_build_object(
 			'warnings', coalesce(t.result -> 'warnings', '[]') || jsonb_build_object('code', 'newer_data_overwritten', 'message', format(
-				'this run, due %s, has written over data set %s after run %s, due %s; run that due time again',
-				to_char(v_own.due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), v_id, v_last.root_id,
-				to_char(v_last.due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')
+				'this run, due %s, has written over data set %s after the run due %s; run that due time again',
+				to_char(v_own.due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), v_id,
+				to_char(v_newest AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')
 			))
 		)
 		WHERE t.run_id = NEW.run_id AND t.ordinal = NEW.ordinal;

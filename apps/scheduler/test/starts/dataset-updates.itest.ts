@@ -194,7 +194,9 @@ test('a run by hand warns when it displaces the data of a later due time', async
     (await site.waitFor(await start('fills', { due_at: `${year}-01-01` }), 'succeeded')).operators[0]
       .warnings ?? []
   expect([await warningsOf(2022), await warningsOf(2023)]).toEqual([[], []])
-  expect(await warningsOf(2021)).toEqual([
-    { code: 'newer_data_overwritten', message: expect.stringMatching(/due 2021-01-01.*due 2023-01-01/) },
-  ])
+  for (const year of [2021, 2021, 2022])
+    expect(await warningsOf(year)).toEqual([
+      { code: 'newer_data_overwritten', message: expect.stringMatching(`due ${year}-01-01.*due 2023-01-01`) },
+    ])
+  expect(await warningsOf(2023)).toEqual([])
 })

@@ -53,6 +53,8 @@ export const datasetWriters = pgTable('dataset_writers', {
   /** Null for a draft, which stands for no time. */
   dueAt: instant('due_at'),
   trigger: text('trigger').notNull(),
+  /** The later due time whose data is overwritten. Older writes keep warning until it has run again. */
+  displacedDueAt: instant('displaced_due_at'),
 })
 
 /** The latest uploads and writes of each data set. The trigger `dataset_file_added` keeps it. */
