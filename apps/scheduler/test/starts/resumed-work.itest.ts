@@ -214,7 +214,7 @@ test('a writer keeps its receipts when it moves, also between two replacements o
   )
 })
 
-test('the rerun of an item is refused if what came of it has been appended', async () => {
+test('the rerun of an item is refused only if a writer could miss its receipt', async () => {
   site.scripts.set('pull.0', () => ({
     status: 'succeeded',
     result: { outputs: {}, metrics: { n: 1 }, compat: [] },
@@ -228,6 +228,26 @@ test('the rerun of an item is refused if what came of it has been appended', asy
     'would repeat add.0',
   )
   await site.call('POST', `runs/${id}/rerun-plans`, { from: 'pull.0', only: true })
+  const add = insert('${{ operators.pull.n }}')
+  await register('chain', { pull: { ...step, for_each: ['a'] }, add, fixed: { ...add, for_each: ['x'] } })
+  const safe = await site.waitFor(await start('chain'), 'succeeded')
+  await site.call('POST', `runs/${safe.id}/rerun-plans`, { from: 'pull.0' })
+})
+
+test('the plan of a rerun names the later due time of a script that overwrites', async () => {
+  const script = (sql: string) => ({
+    algo_name: 'execute_sql',
+    params: { connection: 'db', sql, idempotent: true },
+  })
+  await register('scripts', {
+    first: step,
+    latest: script('UPDATE a SET day = ${{ run.due_date }}'),
+    daily: script('DELETE FROM b WHERE day = ${{ run.due_date }}; INSERT INTO b SELECT 1'),
+  })
+  const older = await site.waitFor(await start('scripts', { due_at: '2024-01-01' }), 'succeeded')
+  await site.waitFor(await start('scripts', { due_at: '2024-01-02' }), 'succeeded')
+  const { effects } = await site.call('POST', `runs/${older.id}/rerun-plans`, { from: 'first' })
+  expect(effects.filter((each: object) => 'later_write' in each)).toMatchObject([{ operator_id: 'latest' }])
 })
 
 test('a rerun and its plan name the later due time that has written the same target', async () => {

@@ -9,6 +9,7 @@ import {
   reachOperators,
   withoutItems,
   type OperatorTask,
+  type PlanOperator,
   type RunRecord,
 } from '@celeriac/core'
 import { loadRunCalls, type CallTreeStore } from './writers/call-tree.ts'
@@ -64,8 +65,9 @@ function refuseBlocked({ id, plan, tasks }: RunRecord, ordinal: number): void {
 }
 
 /**
- * Refuses the rerun of an item if an operator downstream has appended what came of it. A whole table cannot be appended
- * in part, and an item whose value changes would not find its receipt. Throws CONFLICT_OPERATOR_STATE.
+ * Refuses the rerun of an item if receipts cannot make up for an append downstream: an item whose value changes would
+ * not find its receipt, and a table that gains the rows of a failed item cannot be appended in part. Any other writer
+ * finds its receipt. Throws CONFLICT_OPERATOR_STATE.
  */
 export async function refuseSecondAppend(
   run: RunRecord,
@@ -74,17 +76,31 @@ export async function refuseSecondAppend(
   store: CallTreeStore,
 ): Promise<void> {
   const { plan, tasks } = run
-  const source = plan.operators.find(({ id }) => id === from)?.itemOf
-  if (source === undefined) return
+  const named = tasks[plan.operators.findIndex(({ id }) => id === from)]
+  if (named?.item === undefined) return
+  const { of: source, index } = named.item
   const repeated = new Set(reset.map(({ ordinal }) => ordinal))
-  const writers = listWriters(await loadRunCalls(run, store), run.head)
-  const appending = new Set(writers.filter(({ appends }) => appends).map(({ ordinal }) => ordinal))
+  const isRepeated = (read: { readonly from?: number | undefined }): boolean => repeated.has(read.from ?? -1)
+  const writers = listWriters(await loadRunCalls(run, store), run.head).filter(({ appends }) => appends)
+  const mayChangeValue = ({ forEach }: PlanOperator, task: OperatorTask): boolean =>
+    (forEach?.templates ?? []).some(({ path, parts }) =>
+      parts.some((part) => {
+        if (typeof part === 'string' || !isRepeated(part)) return false
+        const isCurrent = (tasks[task.item?.of ?? -1]?.finishedAt ?? 0) >= (tasks[source]?.finishedAt ?? 0)
+        // The other items of the source keep their values.
+        return !(path.length === 1 && part.from === source && isCurrent) || task.item?.index === index
+      }),
+    )
   for (const { id, ordinal, forEach, itemOf = ordinal } of plan.operators) {
     const [whole, task] = [plan.operators[itemOf], tasks[ordinal]]
-    if (forEach || itemOf === source || !repeated.has(ordinal) || !appending.has(itemOf)) continue
+    const own = writers.filter((writer) => writer.ordinal === itemOf)
+    if (forEach || itemOf === source || !repeated.has(ordinal) || own.length === 0) continue
     if (!whole || isFinally(whole, plan) || task?.state !== 'succeeded' || task.result?.metrics['rows'] === 0)
       continue
-    if (![...whole.inputs, ...placeholdersIn(whole)].some((each) => repeated.has(each.from ?? -1))) continue
+    const gainsRows = named.state !== 'succeeded' && whole.inputs.some(isRepeated)
+    const feedsItemsOfChild =
+      own.some(({ path }) => /\/.*\[/.test(path)) && placeholdersIn(whole).some(isRepeated)
+    if (!gainsRows && !feedsItemsOfChild && !mayChangeValue(whole, task)) continue
     throw new AppError(
       'CONFLICT_OPERATOR_STATE',
       `a rerun of ${from} would repeat ${id}, which has already appended its rows; rerun the item with --only, or replace the run with a version in which ${whole.id} upserts or replaces`,
@@ -107,6 +123,6 @@ export async function describeOverwrites(
   )
   return [...later].map(
     ([id, { run_id: runId, due_at: dueAt }]) =>
-      `${id} may overwrite newer data: run ${runId}, due ${dueAt}, has written the same target; if it warns, run the later due times again`,
+      `${id} may overwrite newer data: run ${runId}, due ${dueAt}, has written the same target; check it afterwards, or run the later due times again`,
   )
 }

@@ -52,13 +52,21 @@ async function loadVersion({ dagId, dagVersion }: GridRun, store: CallTreeStore)
   return loadPlannedCalls(dag?.plan ?? { operators: [] }, store)
 }
 
-const canOverwrite = ({ kind, appends, params }: Writer): boolean =>
-  kind !== 'script' && !appends && params['newer_by'] == null && params['mode'] !== 'create'
+const overwriting = /\b(?:update|merge|truncate|replace\s+into|drop\s+table)\b|\bdelete\s+from\s+[^\s;]+\s*;/i
+
+function canOverwrite({ appends, params: { sql, mode, newer_by: newerBy } }: Writer): boolean {
+  if (typeof sql === 'string') return overwriting.test(sql) || /\bdelete\b/i.test(sql)
+  return !appends && newerBy == null && mode !== 'create'
+}
+
+/** A write that only deletes under a condition usually takes other rows for other values. */
+const hasCondition = ({ params: { sql, where } }: Writer): boolean =>
+  typeof sql === 'string' ? !overwriting.test(sql) : where != null
 
 function overlaps(own: Writer, other: Writer): boolean {
   if (own.target !== other.target) return false
-  const hasConditions = own.params['where'] != null && other.params['where'] != null
-  const fields = ['connection', 'path', ...(hasConditions ? ['where', 'parameters'] : [])]
+  const conditions = hasCondition(own) && hasCondition(other) ? ['where', 'sql', 'parameters'] : []
+  const fields = ['connection', 'path', ...conditions]
   const spell = ({ target, params }: Writer): string =>
     canonicalJson([target, ...fields.map((field) => params[field] ?? null)])
   const [schema, otherSchema] = [own, other].map(({ params: { table } }) =>
