@@ -21,8 +21,9 @@ export async function checkWheel(projects: Projects, wheel: string): Promise<str
     packages,
     join(root, 'packages/operators'),
   ])
-  // This part of the AWS SDK has no main entry.
+  // This part of the AWS SDK has no main entry. Pyodide stands in for Python, so the wheel leaves it out.
   const loadAll = `for (const name in require('./package.json').dependencies) {
+    if (name === 'pyodide') continue
     const entry = name === '@aws-sdk/nested-clients' ? name + '/sts' : name
     require(entry)
     import(entry)
