@@ -58,11 +58,18 @@ def test_arguments_arrive_unchanged_and_the_environment_holds_no_secret_of_the_w
 
 def test_a_command_with_a_folder_runs_in_a_copy_of_it(task, tmp_path):
     stored = json.dumps({"files": {"bin/show": "#!/bin/sh\ncat a.sql", "a.sql": "stored"}}).encode()
-    bundle, given = hashlib.sha256(stored).hexdigest(), task("os.execv('bin/show', ['show'])", cwd=str(tmp_path))
+    bundle, given = hashlib.sha256(stored).hexdigest(), task("os.execv('bin/show', ['show'])")
     given["params"] |= {"folder": "shop", "bundle": bundle}
     (tmp_path / "bundles").mkdir()
     (tmp_path / "bundles" / f"{bundle}.json").write_bytes(stored)
     assert execute(given | {"artifact_root": tmp_path.as_uri()})["values"]["stdout"] == "stored"
+
+
+def test_a_folder_cannot_replace_the_cwd_of_a_connection(task, tmp_path):
+    given = task("pass", cwd=str(tmp_path))
+    given["params"] |= {"folder": "shop", "bundle": "a" * 64}
+    with pytest.raises(InvalidParams, match="has a cwd, so it cannot run in a folder"):
+        execute(given)
 
 
 def test_a_json_array_becomes_items(task):

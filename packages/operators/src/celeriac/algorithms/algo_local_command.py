@@ -92,7 +92,12 @@ def execute(ctx: Context, connection: Connection, arguments: list[str], output: 
     with scratch_directory("celeriac-command-", scratch) as empty:
         cwd = connection.cwd or empty
         if (bundle := ctx.params.get("bundle")) is not None:
-            cwd = empty
+            if connection.cwd:
+                # In another folder, a command such as `python load.py` would run the DAG's file of that name.
+                raise InvalidParams(
+                    f'connection "{connection.name}" has a cwd, so it cannot run in a folder of the project; '
+                    "use a connection without cwd, or remove folder"
+                )
             copy_folder(read_bundle(ctx.artifact_root, bundle), Path(cwd))
         try:
             return run_program(arguments, cwd, env, output.add, connection.stop_signal, connection.stop_grace_s)
