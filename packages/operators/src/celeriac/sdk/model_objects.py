@@ -97,7 +97,9 @@ class LiveObject:
             if all(part.isidentifier() for part in module.split(".")) and bundle.entry.count(".") == 1:
                 names = {id(each): (pkgutil.resolve_name, (f"{module}:{each.__name__}",)) for each in self._definitions}
                 pickled = pickle_model(self._given.model, lambda value: names.get(id(value)))
-                source.update({"code": None, "file": bundle.entry, "files": source["files"] | bundle.files})
+                # A class may name its training data, which must not be stored with the model.
+                modules = {path: bundle.files[path] for path in sorted({bundle.entry, *bundle.origins})}
+                source.update({"code": None, "file": bundle.entry, "files": source["files"] | modules})
                 return source, pickled._replace(libraries=self._pickled.libraries)
         return source, self._pickled
 
