@@ -20,6 +20,7 @@ interface Layout {
   /** The bundle, without the operator's own file. */
   readonly sent: readonly string[]
   readonly reported: readonly string[]
+  readonly hasGit?: boolean
 }
 
 export const layouts: readonly Layout[] = [
@@ -72,10 +73,79 @@ def scripts():
     ],
     reported: [],
   },
+  {
+    name: 'src',
+    home: 'dags',
+    body: ['from shop.rates import TEXT', 'read = [TEXT]'],
+    files: {
+      'celeriac.project.yaml': 'name: src\n',
+      'src/shop/__init__.py': '',
+      'src/shop/rates.py':
+        'from importlib.resources import files\nTEXT = (files(__package__) / "rates.txt").read_text()',
+      'src/shop/rates.txt': 'a',
+      'src/shop/unused.py': '',
+    },
+    read: 'a',
+    sent: ['shop/__init__.py', 'shop/rates.py', 'shop/rates.txt'],
+    reported: [],
+  },
+  {
+    name: 'namespace',
+    home: 'dags',
+    body: ['from firm import near', 'from firm.tax import far', 'read = [near.TEXT, far.TEXT]'],
+    files: {
+      'celeriac.project.yaml': 'name: namespace\n',
+      'dags/firm/near.py': 'TEXT = "a"',
+      'firm/tax/far.py': 'from .texts import TEXT',
+      'firm/tax/texts.py': 'TEXT = "b"',
+      'firm/unused.py': '',
+    },
+    read: 'ab',
+    sent: ['firm/near.py', 'firm/tax/far.py', 'firm/tax/texts.py'],
+    reported: [],
+  },
+  {
+    name: 'unversioned',
+    home: 'dags',
+    hasGit: false,
+    body: ['read = [open(name).read() for name in ["local.ini", "../above.txt"] if Path(name).exists()]'],
+    files: { 'dags/local.ini': 'a', 'above.txt': 'x' },
+    read: 'a',
+    sent: ['local.ini'],
+    reported: ['../above.txt'],
+  },
+  {
+    name: 'nested',
+    home: '.',
+    body: ['read = [path.read_text() for path in sorted(Path("conf").rglob("*.ini"))]'],
+    files: {
+      'conf/.gitignore': '!local.ini\n/draft.ini\n',
+      'conf/draft.ini': 'x',
+      'conf/eu/draft.ini': 'a',
+      'conf/local.ini': 'b',
+    },
+    read: 'ab',
+    sent: ['conf/eu/draft.ini', 'conf/local.ini'],
+    reported: ['conf/draft.ini'],
+  },
+  {
+    name: 'unusual',
+    home: 'my dags [v2]',
+    body: ['read = [open(name).read() for name in ["-a b.txt", "[x].txt", "数据/é.txt"]]'],
+    files: {
+      'my dags [v2]/-a b.txt': 'a',
+      'my dags [v2]/[x].txt': 'b',
+      'my dags [v2]/x.txt': 'x',
+      'my dags [v2]/数据/e\u0301.txt': 'c',
+    },
+    read: 'abc',
+    sent: ['-a b.txt', '[x].txt', '数据/é.txt'],
+    reported: [],
+  },
 ]
 
 /** Writes a repository that has the layout's operator in a Python DAG and in a YAML one. */
-function writeLayout({ name, home, body, files }: Layout) {
+function writeLayout({ name, home, body, files, hasGit = true }: Layout) {
   const statements = ['from pathlib import Path', ...body, 'return {"read": "".join(read)}']
   const code = `def look() -> dict:\n${statements.map((line) => `    ${line}\n`).join('')}`
   const params = '{ file: look.py, function: look, inputs: [], outputs: [{ name: report, type: Report }] }'
@@ -87,7 +157,7 @@ function writeLayout({ name, home, body, files }: Layout) {
     [`${home}/flow.yaml`]: `name: ${name}_yaml\nedition: 2027\ndag:\n  operator_details:\n    look: { algo_name: python, params: ${params} }\n`,
   })
   symlinkSync(join(createFolder({ 'private.txt': 'x' }), 'private.txt'), join(folder, 'outside.txt'))
-  execFileSync('git', ['init', '--quiet', folder])
+  if (hasGit) execFileSync('git', ['init', '--quiet', folder])
   return { folder, home: join(folder, home) }
 }
 

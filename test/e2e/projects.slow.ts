@@ -316,6 +316,6 @@ test('a follower waits for 06:00 of the day of its source, and then for an HTTP 
   expect(asked).toEqual(['/jobs/2024-02-28', '/jobs/2024-02-28'])
 })
 
-test.each(layouts)('apply, run, Client and Dag.test send the same files of a $name project', (layout) =>
+test.each(layouts)('apply, run, Client and Dag.test send the same files of the $name layout', (layout) =>
   checkLayout(layout, platform),
 )

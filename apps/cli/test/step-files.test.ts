@@ -1,5 +1,6 @@
 import { encodeBundle } from '@celeriac/artifacts'
 import { execFileSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -317,4 +318,35 @@ test('a machine without Python packs the same files', { timeout: 120_000 }, asyn
   vi.stubEnv('CELERIAC_PYTHON', join(directory, 'no-python'))
   onTestFinished(() => void vi.unstubAllEnvs())
   expect(await packDocument(across, document)).toMatchObject({ text, problems })
+})
+
+test('packing runs no code of the project, even if Python or git is set up to', async () => {
+  const mark = join(directory, 'project-code-ran')
+  const code = `open(${JSON.stringify(mark)}, "w")`
+  const files = { 'steps/clean.py': code, 'sitecustomize.py': code, 'difflib.py': code }
+  const document = await createProject(files)
+  const cwd = dirname(document)
+  execFileSync('git', ['init', '--quiet'], { cwd })
+  execFileSync('git', ['config', 'core.fsmonitor', `touch '${mark}'`], { cwd })
+  await writeFile(join(cwd, 'steps/__init__.py'), code)
+  vi.stubEnv('PYTHONPATH', cwd)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect((await pack(document)).paths).toEqual(['steps/__init__.py', 'steps/clean.py'])
+  expect(existsSync(mark)).toBe(false)
+})
+
+test('SQL files are read without Python, and under the same rule for names', async () => {
+  const document = await createProject({ 'a.sql': 'SELECT 7', 'secrets/a.sql': '' })
+  const python = join(dirname(document), 'python')
+  await writeFile(python, '#!/bin/sh\ntouch "$0.started"', { mode: 0o700 })
+  vi.stubEnv('CELERIAC_PYTHON', python)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const step = (file: string): string => `{algo_name: execute_sql, params: {file: ${file}}}`
+  expect(
+    await packDocument(flow(`a: ${step('a.sql')}, b: ${step('secrets/a.sql')}`), document),
+  ).toMatchObject({
+    text: expect.stringContaining('SELECT 7'),
+    problems: [{ message: 'secrets/a.sql is in secrets, which is named like a secret' }],
+  })
+  expect(existsSync(`${python}.started`)).toBe(false)
 })

@@ -29,7 +29,7 @@ import glob, importlib, os
 from pathlib import Path
 import shop_paths
 from shop_paths import SQL
-from celeriac import Dataset, dag, operator, ops
+from celeriac import Dataset, dag, operator, ops, script
 HERE = Path(__file__).resolve().parent
 @operator(files={files})
 def step(rows, name: str = "a"):
@@ -120,6 +120,18 @@ def test_listed_python_files_are_data_and_do_not_replace_the_operator(load, tmp_
     (files,) = load(files=["*.py"]).compile().bundles.values()
     assert files["template.py"] == "{% if %}"
     assert "@dag" not in files["flow.py"]
+
+
+def test_an_included_folder_brings_no_earlier_output_of_a_script(load, tmp_path):
+    (tmp_path / "dags/train.py").write_text("# celeriac: include out")
+    (tmp_path / "dags/out/labels.txt").write_text("")
+    assert list_data(load(call="script('train.py', outputs={'out/old.csv': Path})")) == ["out/labels.txt"]
+
+
+def test_the_files_of_a_script_start_only_at_the_dag(load, tmp_path):
+    for name in ("out/train.py", "rates.csv"):
+        (tmp_path / "dags" / name).write_text("")
+    assert list_data(load(call="script('out/train.py', files=['*.csv'])")) == ["rates.csv"]
 
 
 def test_only_an_edit_to_its_own_files_changes_an_operator(load, tmp_path):

@@ -25,8 +25,10 @@ export async function* runPythonJob<Result>(
   request: object,
   target: Target | null = null,
 ): AsyncGenerator<Result> {
-  const child = spawn(python, ['-P', '-m', 'celeriac.sdk.folder', job], {
-    env: compilerEnvironment(target),
+  // The user's PYTHONPATH or an editable install may lead into the project, whose code the packer must not run.
+  const isIsolated = job === 'pack'
+  const child = spawn(python, ['-P', ...(isIsolated ? ['-S'] : []), '-m', 'celeriac.sdk.folder', job], {
+    env: { ...compilerEnvironment(target), ...(isIsolated && { PYTHONPATH: findPythonSources() }) },
     stdio: ['pipe', 'pipe', job === 'compile' ? 'inherit' : 'ignore'],
   })
   const ended = new Promise((resolve) => child.on('error', resolve).on('exit', resolve))

@@ -1,6 +1,7 @@
-/** Finds the SQL and data files that a document names by their path. Bundles are the work of the packer. */
-import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
+/** Finds the SQL and data files that a document names by their exact path. As in the packer, such a path overrules git. */
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, isAbsolute, join, posix, relative, sep } from 'node:path'
+import { findPythonSources } from '../project/python-jobs.ts'
 import { projectFileName } from '../project/targets.ts'
 
 export interface Entry {
@@ -13,14 +14,18 @@ export interface Entry {
   readonly refusal: string | null
 }
 
-const secretName =
-  /\.(?:env|pem|key|p12|pfx|jks|keystore|kdbx|keytab|tfvars|tfstate)$|^id_(?:rsa|dsa|ecdsa|ed25519)|^(?:secrets?|credentials?|client_secret[^.]*|token|kubeconfig|pgpass)(?:\.(?:json|ya?ml|toml|ini|cfg|conf|txt|csv))?$|^(?:secrets?|credentials?)\.py$/i
-const generatedName = /^(?:__pycache__|node_modules|site-packages)$/
+/** Reads the packer's own list, so that a document without code needs no Python. */
+function readRefusedNames(): { secret: RegExp; generated: readonly string[] } {
+  const file = join(findPythonSources(), 'celeriac/sdk/packing/refused_names.json')
+  const names = JSON.parse(readFileSync(file, 'utf8')) as { secret: string; generated: string[] }
+  return { ...names, secret: new RegExp(names.secret, 'i') }
+}
 
 export class ProjectFolder {
   readonly #root: string
   readonly #prefix: string
   readonly #listings = new Map<string, ReadonlyMap<string, string>>()
+  #refusedNames: ReturnType<typeof readRefusedNames> | undefined
 
   constructor(documentFolder: string) {
     const home = realpathSync(documentFolder)
@@ -61,12 +66,13 @@ export class ProjectFolder {
   }
 
   #refuseByName(parts: readonly string[]): string | null {
+    const { secret, generated } = (this.#refusedNames ??= readRefusedNames())
     for (const [index, name] of parts.entries()) {
       if (name === '..') continue
       const subject = index === parts.length - 1 ? 'is' : `is in ${name}, which is`
       if (name.startsWith('.')) return `${subject} hidden`
-      if (secretName.test(name)) return `${subject} named like a secret`
-      if (generatedName.test(name)) return `${subject} generated`
+      if (secret.test(name)) return `${subject} named like a secret`
+      if (generated.includes(name)) return `${subject} generated`
       const inside = this.#listing(join(this.#root, this.#prefix, ...parts.slice(0, index + 1)))
       if (name !== '' && (inside.has('pyvenv.cfg') || inside.has('conda-meta')))
         return `${subject} a virtual environment`

@@ -33,7 +33,7 @@ class Code:
     listed: Sequence[Reference] = ()
     # Any text among the operator's arguments may name a file.
     arguments: object = None
-    # The run puts its own files here, so local ones are not sent.
+    # The paths of a script's inputs and outputs.
     ports: Sequence[str] = ()
     # The DAG is being compiled in this process, so its modules can be anywhere on `sys.path`.
     is_live: bool = False
@@ -81,6 +81,7 @@ class Packer:
 
     def pack(self) -> Packed:
         code, selection = self._code, self._selection
+        selection.ports += map(normalize_path, code.ports)
         if code.text is None:
             selection.add(code.entry, Wish(is_required=True, is_listed=True, legacy=self._legacy))
         else:
@@ -137,13 +138,16 @@ class Packer:
                 self._import(text, module, wish)
             elif kind == "text":
                 self._texts.append((text, Wish(module.path, line), folder))
+            elif kind == "include":
+                self._include(text, [folder, self._home], wish._replace(legacy="checked"))
             else:
-                self._include(text, folder, wish._replace(legacy="checked") if kind == "include" else wish)
+                # The option `files` starts beside the code that gives it, which for a script is the DAG.
+                self._include(text, [self._home if self._code.text is None else folder], wish)
 
-    def _include(self, written: str, folder: Place, wish: Wish) -> None:
+    def _include(self, written: str, starts: Sequence[Place], wish: Wish) -> None:
         self._has_includes = True
         pattern = normalize_path(written)
-        found = [each for start in dict.fromkeys([folder, self._home]) for each in self._project.match(start, pattern)]
+        found = [each for start in dict.fromkeys(starts) for each in self._project.match(start, pattern)]
         if not (found := found or list(self._project.match(self._top, pattern))):
             self._selection.report(wish, f"there is no file or folder {written} to include; give a relative path")
         for place in found:
@@ -183,10 +187,17 @@ class Packer:
         is_near = any(walk_import(project, near, ()))
         if live is not None and (code.text is not None or not is_near):
             self._starts |= dict.fromkeys(each.parent for each in live if each.bound == self._home.bound)
-            return live if code.text is not None else [*near, *live]
+            # A namespace package may have further parts in the project.
+            if not live or any(walk_import(project, live, ())):
+                return live if code.text is not None else [*near, *live]
+            near = live if code.text is not None else [*near, *live]
         if is_near or name in sys.stdlib_module_names or PROJECT_FILE not in project.list_names(self._top.location):
             return near
-        return [*near, *find_members(project, self._top, name)]
+        found = find_members(project, self._top, name)
+        # An older document may rely on the copy of that package that is installed on the workers.
+        if self._selection.has_edition and (sources := project.find(self._top, "src")):
+            found += find_members(project, sources._replace(path="."), name)
+        return [*near, *found]
 
     def _guess_import(self, text: str, module: Place, line: int) -> bool:
         """Tries a text as a module's name, both absolute and inside the module's package."""
@@ -217,7 +228,7 @@ class Packer:
             return
         for each in [start] if start else list(self._starts):
             found = list(self._project.match(each, text))
-            for place in filter(self._is_local, found):
+            for place in found:
                 if place.location.is_dir():
                     if "*" not in text or (use.action != "list" and place.location.name != "__pycache__"):
                         self._selection.add_tree(place, wish)
@@ -239,7 +250,7 @@ class Packer:
                 further = filter(None, (self._project.find(start, path) for start in self._starts))
                 found = [each for each in further if each.location not in self._computed]
             for place in filter(None, found):
-                if not place.location.is_dir() and self._is_local(place):
+                if not place.location.is_dir():
                     self._add_file(place, wish)
 
     def _add_file(self, place: Place, wish: Wish) -> None:
@@ -247,9 +258,6 @@ class Packer:
             is_near = self._home.location in place.location.parents
             was_sent = is_near and not self._code.is_live and (wish.source or isinstance(self._code.arguments, list))
             self._selection.add(place, wish._replace(legacy="checked" if was_sent else ""))
-
-    def _is_local(self, place: Place) -> bool:
-        return not any(f"{place.path}/".startswith(f"{normalize_path(each)}/") for each in self._code.ports)
 
     def _list_libraries(self) -> list[str]:
         """A function of a shared module may never be called by this operator, so its imports are left out."""

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import fnmatch
 import functools
+import json
 import os
+import pkgutil
 import posixpath
 import re
 import unicodedata
@@ -16,13 +18,9 @@ from ...steps.source import PARENT
 from ..projects import PROJECT_FILE
 
 IGNORED = "is ignored by git"
-_SECRET_NAME = re.compile(
-    r"\.(?:env|pem|key|p12|pfx|jks|keystore|kdbx|keytab|tfvars|tfstate)$|^id_(?:rsa|dsa|ecdsa|ed25519)"
-    r"|^(?:secrets?|credentials?|client_secret[^.]*|token|kubeconfig|pgpass)"
-    r"(?:\.(?:json|ya?ml|toml|ini|cfg|conf|txt|csv))?$|^(?:secrets?|credentials?)\.py$",
-    re.IGNORECASE,
-)
-_GENERATED = ("__pycache__", "node_modules", "site-packages")
+# The command line reads this file too, for SQL and data files.
+_REFUSED_NAMES = json.loads(pkgutil.get_data(__name__.rpartition(".")[0], "refused_names.json") or b"")
+_SECRET_NAME = re.compile(_REFUSED_NAMES["secret"], re.IGNORECASE)
 _LIST_IGNORED = "--no-optional-locks -c core.fsmonitor=false ls-files -z -oi --exclude-standard --directory"
 
 # Takes a folder and git's arguments, and returns its output, or None if it failed.
@@ -120,7 +118,7 @@ class ProjectFiles:
             return "is hidden"
         if _SECRET_NAME.search(name):
             return "is named like a secret"
-        if name in _GENERATED:
+        if name in _REFUSED_NAMES["generated"]:
             return "is generated"
         if location.is_symlink():
             target, top = Path(os.path.realpath(location)), bound.resolve()

@@ -62,10 +62,12 @@ class Packed:
 
 class Selection:
     def __init__(self, project: ProjectFiles, home: Place, *, has_edition: bool) -> None:
-        self.project, self.home, self._has_edition = project, home, has_edition
+        self.project, self.home, self.has_edition = project, home, has_edition
         self.places: dict[str, Place] = {}
         self.contents: dict[str, bytes] = {}
         self.excluded: list[str] = []
+        # The run puts its own files here, so local ones are not sent.
+        self.ports: list[str] = []
         # The caller supplies the content of these paths.
         self.reserved: set[str] = set()
         self._sizes: dict[str, int] = {}
@@ -79,7 +81,7 @@ class Selection:
 
     def add(self, place: Place, wish: Wish) -> None:
         path = place.path
-        if path in self.reserved or self._is_excluded(path):
+        if path in self.reserved or self._is_excluded(path, wish):
             return
         if path not in self.places:
             if not self._admit(place, wish, self.project.find_refusal(place.location, place.bound)):
@@ -111,7 +113,7 @@ class Selection:
             return
         if not place.location.is_dir():
             self.add(place, wish)
-        elif not self._is_excluded(place.path) and (real := place.location.resolve()) not in above:
+        elif not self._is_excluded(place.path, wish) and (real := place.location.resolve()) not in above:
             is_ignored = self._is_ignored(place)
             is_unreadable = not os.access(place.location, os.R_OK)
             refusal = refusal or "cannot be read" * is_unreadable or IGNORED * (is_ignored and not wish.is_listed)
@@ -127,7 +129,7 @@ class Selection:
         paths = {*self.places, *self.contents}
         encoded = self._encode(paths)
         optional = self.places.keys() - self._needed
-        if encoded is None and not self._has_edition and (encoded := self._encode(paths - optional)):
+        if encoded is None and not self.has_edition and (encoded := self._encode(paths - optional)):
             self.report(Wish(), f"{self._describe_excess(paths)}; {len(optional)} of them are not packed; {advice}")
         if encoded is None:
             self.report(Wish(is_required=True), f"{self._describe_excess(paths)}; {advice}")
@@ -172,19 +174,22 @@ class Selection:
         return is_sent
 
     def _is_legacy(self, wish: Wish) -> bool:
-        return bool(wish.legacy) and not self._has_edition
+        return bool(wish.legacy) and not self.has_edition
 
     def _is_ignored(self, place: Place) -> bool:
         repository = self.project.find_repository(place.location.parent)
         if repository is None:
             return False
-        if self.project.list_ignored(repository) is None and self._has_edition and (repository / ".gitignore").exists():
+        if self.project.list_ignored(repository) is None and self.has_edition and (repository / ".gitignore").exists():
             self.report(Wish(), "git did not list the ignored files, so they may be packed; see `git status`")
         # A folder of generated DAGs is ignored as a whole.
         is_generated = self.project.is_ignored(self.home.location) and self.home.location in place.location.parents
         return not is_generated and self.project.is_ignored(place.location)
 
-    def _is_excluded(self, path: str) -> bool:
+    def _is_excluded(self, path: str, wish: Wish) -> bool:
+        is_kept = path.endswith(".py") or wish.legacy == "always"
+        if not is_kept and any(f"{path}/".startswith(f"{each}/") for each in self.ports):
+            return True
         return any(f"{path}/".startswith(f"{each}/") or fnmatch.fnmatchcase(path, each) for each in self.excluded)
 
 
