@@ -21,6 +21,7 @@ export function mergeExperimentPages(pages: readonly ExperimentPageView[]): Expe
   const items = runs.map((run) => ({
     ...run,
     metrics: rename(run.dag_id, run.metrics),
+    ...(run.margins && { margins: rename(run.dag_id, run.margins) }),
     ...(run.positive_labels && { positive_labels: rename(run.dag_id, run.positive_labels) }),
     parameters: Object.fromEntries(Object.entries(run.parameters).filter(([key]) => parameters.has(key))),
   }))

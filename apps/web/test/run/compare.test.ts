@@ -39,8 +39,8 @@ describe('a comparison of runs', () => {
 
   it('marks the best measure, the lowest where less is better, and none of mere numbers', () => {
     const steps = alignOperators([
-      [operator('e', 'eval', { metrics: { auc: 0.8, log_loss: 0.4, rows: 10, f1: 0.5 } })],
-      [operator('e', 'eval', { metrics: { auc: 0.7, log_loss: 0.3, rows: 20, f1: 0.5 } })],
+      [operator('e', 'eval', { metrics: { auc: 0.8, log_loss: 0.4, rows: 1_000, f1: 0.5 } })],
+      [operator('e', 'eval', { metrics: { auc: 0.7, log_loss: 0.3, rows: 2_000, f1: 0.5 } })],
     ])
     const best = new Map(metricRows(steps).map(({ name, isBest }) => [name, isBest]))
     expect(best.get('auc')).toEqual([true, false])
@@ -95,4 +95,13 @@ it('never marks a run with a doubtful model as the best', () => {
     alignOperators([run(1, 'leaking_feature'), run(0.8, 'rows_without_label'), run(0.7)]),
   )
   expect(row?.isBest).toEqual([false, true, false])
+})
+
+it.each([
+  [1_000, [0.75, 0.737], [false, false]],
+  [1_000, [0.75, 0.737, 0.6], [true, true, false]],
+  [100_000, [0.75, 0.737], [true, false]],
+])('on %i rows, marks only a lead beyond noise among %j', (rows, scores, marks) => {
+  const runs = scores.map((auc) => [operator('e', 'eval', { metrics: { auc, rows, positives: rows / 4 } })])
+  expect(metricRows(alignOperators(runs))[0]?.isBest).toEqual(marks)
 })

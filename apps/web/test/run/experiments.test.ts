@@ -60,7 +60,7 @@ test('runs without a value come last in both directions', () => {
 })
 
 test('the best value is the highest score or the lowest loss', () => {
-  expect(columns.slice(0, 3).map((column) => findBest(runs, column))).toEqual([0.9, -0.5, undefined])
+  expect(columns.slice(0, 3).map((column) => [...findBest(runs, column)])).toEqual([[0.9], [-0.5], []])
 })
 
 test('the usual columns are scores, and parameters that vary within a DAG', () => {
@@ -99,11 +99,14 @@ test('a plain task shows its arguments, and a reference without a value is marke
   ])
 })
 
-test('the best score is that of a sound run', () => {
+test('the best scores are those of sound runs within noise of the leader', () => {
   const scored = [
     { metrics: { auc: 1 }, doubts: ['leaking_feature'] },
-    { metrics: { auc: 0.8 } },
+    { metrics: { auc: 0.8 }, margins: { auc: 0.03 } },
+    { metrics: { auc: 0.79 } },
     { metrics: { auc: 0.7 } },
   ]
-  expect(findBest(scored, { kind: 'metrics', key: 'auc', name: 'auc', better: 'higher' })).toBe(0.8)
+  expect(findBest(scored, { kind: 'metrics', key: 'auc', name: 'auc', better: 'higher' })).toEqual(
+    new Set([0.8, 0.79]),
+  )
 })

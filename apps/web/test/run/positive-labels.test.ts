@@ -12,7 +12,7 @@ const scores = [
 test('experiments are ranked only against those with the same positive label', () => {
   const runs = scores.map(([label, f1]) => ({ metrics: { f1 }, positive_labels: { f1: label } }))
   const column = { id: 'metrics.f1', kind: 'metrics', key: 'f1', name: 'f1', better: 'higher' }
-  expect(['good', 'bad'].map((label) => findBest(runs, column, label))).toEqual([0.9, 0.6])
+  expect(['good', 'bad'].map((label) => [...findBest(runs, column, label)])).toEqual([[0.9], [0.6]])
   const sorted = sortRuns(runs, [column], { key: column.id, isDescending: true })
   expect(sorted.map(({ metrics }) => metrics.f1)).toEqual([0.6, 0.4, 0.9, 0.5])
 })
@@ -33,6 +33,6 @@ test('a comparison has a row for each positive label, and the usual order of met
 test('a run without a recorded label stays comparable while the known labels agree', () => {
   const runs = [{ metrics: { f1: 0.2 }, positive_labels: { f1: 'bad' } }, { metrics: { f1: 0.9 } }]
   const column = { id: 'metrics.f1', kind: 'metrics', key: 'f1', name: 'f1', better: 'higher' }
-  expect(findBest(runs, column, 'bad')).toBe(0.9)
+  expect(findBest(runs, column, 'bad')).toEqual(new Set([0.9]))
   expect(sortRuns(runs, [column], { key: column.id, isDescending: true })).toEqual(runs.toReversed())
 })

@@ -60,6 +60,10 @@ const experimentSchema = runSummarySchema.omit({ operator_counts: true, cached_o
     .readonly()
     .describe('The model versions that the run has registered.'),
   metrics: z.record(z.string(), z.number()).describe('By the `key` of their column.'),
+  margins: z
+    .record(z.string(), z.number())
+    .optional()
+    .describe('Roughly half the width of the 95% interval of a score, by the `key` of its column.'),
   positive_labels: z
     .record(z.string(), z.string())
     .optional()

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { ExperimentPageView, ExperimentView } from '@celeriac/contracts'
 import {
+  estimateMargin,
   hideStoredSecrets,
   isMoreBetter,
   measuredLabel,
@@ -35,6 +36,7 @@ export function collectMetrics(outcomes: readonly RunOutcome[], isPart: boolean)
   const columns = new Map<string, MetricColumn>()
   const rows = outcomes.map(({ head, operators }) => {
     const cells = new Map<string, number>()
+    const margins = new Map<string, number>()
     const labels = new Map<string, string>()
     for (const { operator: reporter, metrics, positiveLabel } of operators)
       for (const [name, value] of Object.entries(metrics)) {
@@ -43,12 +45,15 @@ export function collectMetrics(outcomes: readonly RunOutcome[], isPart: boolean)
         const key = keyOf(operator, name)
         if (!columns.has(key)) columns.set(key, { key, name, operator, better: directionOf(name) })
         cells.set(key, value)
+        const margin = estimateMargin(name, metrics)
+        if (margin !== undefined) margins.set(key, Number(margin.toPrecision(3)))
         // A sensitive operator has no metrics here, so its label stays hidden too.
         const label = measuredLabel(name, positiveLabel)
         if (label !== undefined) labels.set(key, label.slice(0, longestText))
       }
     return {
       metrics: Object.fromEntries(cells),
+      ...(margins.size > 0 && { margins: Object.fromEntries(margins) }),
       ...(labels.size > 0 && { positive_labels: Object.fromEntries(labels) }),
     }
   })

@@ -1,6 +1,6 @@
 /** Columns, search and order of the table of experiments. They work on the runs that the page has loaded. */
 import type { ExperimentPageView, ExperimentView } from '@celeriac/contracts/http'
-import { groupByLabel, hasMixedLabels, measuredLabel, metricRank } from '@celeriac/core'
+import { findLeaders, groupByLabel, hasMixedLabels, measuredLabel, metricRank } from '@celeriac/core'
 import type { Sort } from '../../ui/table.tsx'
 
 export type Cell = string | number | boolean | null | undefined
@@ -157,18 +157,20 @@ export function sortRuns(runs: readonly ExperimentView[], columns: readonly Valu
   return groupByLabel(sorted, (run) => readLabel(run, column)).flat()
 }
 
-/** The best value among the sound runs with this positive label. Undefined if the column does not measure quality, or all are equal. */
+/** The values that get a star among the sound runs with this positive label. */
 export function findBest(
   runs: readonly ExperimentView[],
   column: ValueColumn,
   label?: string,
-): number | undefined {
+): ReadonlySet<number> {
+  if (column.better === null) return new Set()
   const isMixed = hasMixedLabels(runs.map((run) => readLabel(run, column)))
-  const values = runs
+  const scores = runs
     .filter(({ doubts }) => doubts === undefined)
     .filter((run) => !isMixed || readLabel(run, column) === label)
-    .map((run) => readCell(run, column))
-    .filter((cell) => typeof cell === 'number')
-  if (column.better === null || new Set(values).size < 2) return undefined
-  return values.reduce((a, b) => (column.better === 'higher' ? Math.max(a, b) : Math.min(a, b)))
+    .flatMap((run) => {
+      const value = readCell(run, column)
+      return typeof value === 'number' ? [{ value, margin: run.margins?.[column.key] }] : []
+    })
+  return findLeaders(scores, column.better === 'higher')
 }

@@ -61,11 +61,11 @@ export function ExperimentTable({
         const cell = readCell(run, column)
         if (cell === undefined) return <span className="muted">–</span>
         const label = readLabel(run, column)
-        const best = run.doubts === undefined ? bests.get(label) : undefined
         const isMetric = column.kind === 'metrics' && typeof cell === 'number'
+        const isBest = isMetric && run.doubts === undefined && bests.get(label)?.has(cell) === true
         return (
-          <span className={styles[column.kind]} data-best={cell === best || undefined} title={String(cell)}>
-            {cell === best && <Star size={12} role="img" aria-label={t('best')} />}
+          <span className={styles[column.kind]} data-best={isBest || undefined} title={String(cell)}>
+            {isBest && <Star size={12} role="img" aria-label={t('best')} />}
             {isMetric ? formatMetric(cell) : String(cell)}
             <PositiveLabel label={label} />
           </span>

@@ -1,5 +1,12 @@
 import type { OperatorTaskView } from '@celeriac/contracts/http'
-import { groupByLabel, isModelDoubt, isMoreBetter, measuredLabel } from '@celeriac/core'
+import {
+  estimateMargin,
+  findLeaders,
+  groupByLabel,
+  isModelDoubt,
+  isMoreBetter,
+  measuredLabel,
+} from '@celeriac/core'
 import { compareMeasures } from '../../report/measures.ts'
 
 export interface ComparedOperator extends Pick<
@@ -81,20 +88,25 @@ export function metricRows(steps: readonly Step[]): readonly MetricRow[] {
           group.includes(operator) ? operator?.metrics[name] : undefined,
         )
         const sound = values.map((value, run) => (isDoubtful?.[run] === true ? undefined : value))
-        return { step: key, name, label, values, isBest: bestOf(name, sound) }
+        return { step: key, name, label, values, isBest: markBest(name, sound, operators) }
       })
     })
   })
   return rows.toSorted((a, b) => compareMeasures(a.name, b.name))
 }
 
-/** None is best where all are the same, or where only one run has the measure. */
-function bestOf(name: string, values: readonly (number | undefined)[]): readonly boolean[] {
-  const known = values.filter((value) => value !== undefined)
+function markBest(
+  name: string,
+  values: readonly (number | undefined)[],
+  operators: Step['operators'],
+): readonly boolean[] {
   const isMore = isMoreBetter(name)
-  const [least, most] = [Math.min(...known), Math.max(...known)]
-  if (isMore === null || known.length < 2 || least === most) return values.map(() => false)
-  return values.map((value) => value === (isMore ? most : least))
+  if (isMore === null) return values.map(() => false)
+  const scores = values.flatMap((value, run) =>
+    value === undefined ? [] : [{ value, margin: estimateMargin(name, operators[run]?.metrics ?? {}) }],
+  )
+  const leaders = findLeaders(scores, isMore)
+  return values.map((value) => value !== undefined && leaders.has(value))
 }
 
 /** What only some algorithms have comes last: it tells little. */
