@@ -21,3 +21,8 @@ test('a version omits silenced doubts, and shows only the code of those from a s
     doubt('of_another_run'),
   ])
 })
+
+test('the deploying operator can silence a doubt from another run', () => {
+  const result = { deployment: { doubts: [doubt('of_another_run')] } }
+  expect(settleDoubts(result, () => undefined, ['leaking_feature']).deployment.doubts).toEqual([])
+})

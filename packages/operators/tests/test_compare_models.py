@@ -15,7 +15,9 @@ from sklearn.neighbors import KNeighborsClassifier, KNeighborsRegressor
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import StandardScaler
 
+from celeriac.drift import model_review
 from celeriac.errors import InvalidParams
+from celeriac.validation import measures
 from learning_sets import stored
 
 DRAWN = {"n_splits": 5, "shuffle": True, "random_state": 0}
@@ -126,3 +128,24 @@ def test_a_regression_among_classifiers_is_left_out_of_the_ranking(workspace):
     result = compare(workspace, table, "linear_regression", "knn", x_cols=["wind"], pre_value="1", folds=2)
     assert entries(result)["linear_regression"]["error"] == "it cannot do a classification"
     assert [warning["code"] for warning in result.raw["warnings"]] == ["algorithm_not_ranked"]
+
+
+def test_shuffling_is_bounded_and_never_fails_a_deployment(workspace, monkeypatch):
+    frame = pd.DataFrame(np.random.default_rng(0).normal(size=(2400, 30))).add_prefix("x").eval("y = x0 + x1")
+    model = workspace.run("algo_local_model_linear", {"y_col": "y"}, stored(workspace, frame[:200])).out()
+    scored = workspace.run("algo_local_model_predict", {}, stored(workspace, frame[200:]), model)
+    report = workspace.run("algo_local_model_eval", {"y_col": "y"}, scored.out()).out()
+
+    def deploy(measure=measures.measured):
+        sizes = []
+        monkeypatch.setattr(measures, "measured", lambda *given: sizes.append(len(given[1])) or measure(*given))
+        version = workspace.run("algo_local_model_deploy", {}, model, report).raw["deployment"]
+        assert sum(sizes) <= 20_000
+        return len(sizes), len(version.get("important_columns", []))
+
+    assert deploy() == (31, 2)
+    assert deploy(lambda *_: 1 / 0) == (1, 0)
+    monkeypatch.setattr(model_review, "SHUFFLING_SECONDS", -1)
+    assert deploy() == (1, 0)
+    monkeypatch.setattr(model_review.registry, "is_builtin", lambda name: name != "algo_local_model_linear")
+    assert deploy() == (0, 0)

@@ -1,6 +1,6 @@
 import { apiRevisionHeader } from '@celeriac/contracts'
 import { expect, test } from 'vitest'
-import { attentionFor } from '../../src/http/api-revision.ts'
+import { attentionFor, runFor } from '../../src/http/api-revision.ts'
 
 test.each([
   [2, 'failed_items', 'runs'],
@@ -19,4 +19,10 @@ test('doubtful runs do not fail the check of an earlier client', () => {
   const view = { items: [{ kind: 'doubtful_runs', subject: 'sales' }], unknown: [] }
   expect(attentionFor({ [apiRevisionHeader]: '4' }, view)).toEqual(view)
   expect(attentionFor({ [apiRevisionHeader]: '3' }, view)).toEqual({ items: [], unknown: [] })
+})
+
+test('a client of revision 3 gets only the reasons for holding a version that it knows', () => {
+  const run = { operators: [], held_versions: [{ reason: 'doubtful' }, { reason: 'draft' }] }
+  expect(runFor({ [apiRevisionHeader]: '3' }, run).held_versions).toEqual([{ reason: 'draft' }])
+  expect(runFor({ [apiRevisionHeader]: '4' }, run)).toEqual(run)
 })

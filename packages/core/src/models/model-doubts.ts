@@ -22,13 +22,14 @@ interface DoubtOrigin {
 export function settleDoubts(
   result: TaskResult,
   findOrigin: (operatorId: string) => DoubtOrigin | undefined,
+  ownSilence: readonly string[] = [],
 ): TaskResult {
   const copied = result.deployment?.['doubts']
   if (!Array.isArray(copied)) return result
   const doubts = copied.filter(isMapping).flatMap((doubt): JsonObject[] => {
     const { code, operator_id: id } = doubt
     const origin = typeof id === 'string' ? findOrigin(id) : undefined
-    if (typeof code !== 'string' || origin?.silence?.includes(code) === true) return []
+    if (typeof code !== 'string' || [...ownSilence, ...(origin?.silence ?? [])].includes(code)) return []
     return [origin?.sensitivity === undefined ? doubt : { code, message: hiddenText }]
   })
   return { ...result, deployment: { ...result.deployment, doubts } }

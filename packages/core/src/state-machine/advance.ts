@@ -239,10 +239,16 @@ function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent,
   if (forEach !== undefined) result = collectItems(draft, task, result)
   if (condition !== undefined && result.skipped !== undefined)
     result = { ...result, skipped: unquoteVerdict(result.skipped) }
-  result = settleDoubts(result, (id) => {
-    const origin = draft.run.plan.operators.find((each) => each.id === id)
-    return origin && { ...origin, sensitivity: draft.task(origin.ordinal).sensitivity ?? origin.sensitivity }
-  })
+  result = settleDoubts(
+    result,
+    (id) => {
+      const origin = draft.run.plan.operators.find((each) => each.id === id)
+      return (
+        origin && { ...origin, sensitivity: draft.task(origin.ordinal).sensitivity ?? origin.sensitivity }
+      )
+    },
+    draft.run.plan.operators[task.ordinal]?.silence,
+  )
   draft.finish(task, result.skipped === undefined ? 'succeeded' : 'skipped', {
     result,
     worker: event.worker ?? task.worker,

@@ -7,15 +7,26 @@ from typing import Any
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..context import Context
-from ..errors import ArtifactNotFound, InvalidInput
+from ..errors import SoftTimeLimitExceeded
+from ..manifests import registry
 from ..preparing.labelled_rows import with_label
 from ..serving.model_preparation import Preparation
 from ..tabular.columns import with_columns
-from ..validation.important_columns import SHUFFLED_ROWS, ImportantColumns, shuffle_columns, sum_importances
-from .score_histogram import Sampler
+from ..transforms.python_step import PythonStep
+from ..validation.important_columns import (
+    MOST_FEATURES,
+    MOST_SHUFFLED,
+    SHUFFLED_ROWS,
+    ImportantColumns,
+    shuffle_columns,
+    sum_importances,
+)
+from .input_histograms import MAX_INPUTS
+from .score_histogram import ROWS, Sampler
 
 # model-doubts.ts in core has the same list.
 DOUBT_CODES = ("leaking_feature", "no_better_than_baseline", "similar_labels", "leakage")
+SHUFFLING_SECONDS = 1.0
 
 
 def review_model(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[str, Any]:
@@ -25,10 +36,17 @@ def review_model(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[s
         # The evaluation takes precedence over the folds, because it measures the final model at its threshold.
         doubts = [each for each in doubts if each["code"] != "no_better_than_baseline"]
     doubts += [each for each in _read_doubts(report) if each not in doubts]
+    try:
+        important = _find_important_columns(ctx, model, report, sampler)
+    except SoftTimeLimitExceeded:
+        raise
+    except Exception as error:  # The version serves just as well without them.
+        print(f"the important columns could not be measured: {error}")
+        important = []
     review = {
         "doubts": doubts,
         "on_doubt": "hold" if ctx.params["on_doubt"] == "hold" else None,
-        "important_columns": _find_important_columns(ctx, model, report, sampler),
+        "important_columns": important,
     }
     return {name: value for name, value in review.items() if value}
 
@@ -45,21 +63,27 @@ def _find_important_columns(
     if "important_columns" in model.sidecar:
         return list(model.sidecar["important_columns"])
     target = model.sidecar.get("target")
-    # A user's code may be slow, or return anything.
     if "imported" in model.sidecar or target is None or not (model.is_regression or model.classes):
         return []
     if listed := (model.sidecar.get("summary") or {}).get("importances"):
         return sum_importances(model, listed)
     if "evaluated" not in report or ctx.algo_name != "algo_local_model_deploy":  # On Spark, a sample costs a pass.
         return []
-    try:
-        scored = TableArtifact(report["evaluated"])
-        if "prediction_column" not in scored.sidecar:
-            return []
-        plan = Preparation(ctx, model, scored=scored).features
-        drawn = with_label(sampler(scored, list(dict.fromkeys([*plan.inputs, target])), [], SHUFFLED_ROWS), target)
-        rows, kept = plan.apply(drawn)
-        labels = (drawn if kept is None else drawn.take(kept)).column(target)
-        return shuffle_columns(model, with_columns(rows, {target: labels}), None)
-    except (ArtifactNotFound, InvalidInput):
-        return []  # The table was deleted, or `keep_cols` left the features out.
+    scored = TableArtifact(report["evaluated"])
+    if "prediction_column" not in scored.sidecar or len(model.features) > MOST_FEATURES:
+        return []
+    plan = Preparation(ctx, model, scored=scored).features
+    # A user's code may be slow, or have side effects.
+    if not registry.is_builtin(model.sidecar["algorithm"]) or any(
+        isinstance(step.transform, PythonStep) for step in plan.steps
+    ):
+        return []
+    names = list(dict.fromkeys([*plan.inputs, target]))
+    if len(names) > min(MAX_INPUTS, MOST_SHUFFLED):  # The sampler would read a wider table twice.
+        return []
+    drawn = with_label(sampler(scored, names, [], SHUFFLED_ROWS), target)
+    rows, kept = plan.apply(drawn)
+    labels = (drawn if kept is None else drawn.take(kept)).column(target)
+    return shuffle_columns(
+        model, with_columns(rows, {target: labels}), None, most_scored=ROWS, seconds=SHUFFLING_SECONDS
+    )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import time
 from typing import Any
 
 import numpy as np
@@ -29,21 +30,34 @@ def sum_importances(model: ModelArtifact, listed: list[dict[str, Any]]) -> Impor
     return _to_shares({column: sum(recorded.get(names[at], 0) for at in places) for column, places in groups.items()})
 
 
-def shuffle_columns(model: ModelArtifact, rows: pa.Table, weight: str | None) -> ImportantColumns:
-    """Permutation importance on prepared, labelled rows. All features of one column are shuffled together."""
+def shuffle_columns(
+    model: ModelArtifact,
+    rows: pa.Table,
+    weight: str | None,
+    *,
+    most_scored: int = SHUFFLED_ROWS * MOST_SHUFFLED,
+    seconds: float = math.inf,
+) -> ImportantColumns:
+    """Permutation importance on prepared, labelled rows. All features of one column are shuffled together.
+
+    Returns no columns if scoring takes more than `seconds` of processor time, which a busy host does not inflate.
+    """
     from .measures import measured, read_truth  # A cluster that deploys a model may lack scikit-learn.
 
     groups, random = _group_features(model), np.random.default_rng(0)
     if not 0 < len(groups) <= MOST_SHUFFLED:
         return []
-    rows = rows.take(random.permutation(rows.num_rows)[:SHUFFLED_ROWS])
+    rows = rows.take(random.permutation(rows.num_rows)[: min(SHUFFLED_ROWS, most_scored // (len(groups) + 1))])
     x, truth = model.matrix(rows), read_truth(model, rows, model.sidecar["target"], weight)
+    deadline = time.thread_time() + seconds
     intact = measured(model, x, truth)
     metric = next((name for name in ("auc", "r2", "accuracy") if name in intact), None)
     if metric is None:
         return []
     losses = {}
     for column, places in groups.items():
+        if time.thread_time() > deadline:
+            return []
         shuffled = x.copy()
         shuffled[:, places] = random.permutation(x[:, places])
         losses[column] = intact[metric] - measured(model, shuffled, truth).get(metric, math.nan)
