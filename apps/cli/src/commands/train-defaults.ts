@@ -1,7 +1,7 @@
 /** The choices that `celeriac train` makes for the user, and its advice afterwards. */
 import type { Client } from '@celeriac/client'
 import type { DatasetView, TaskView } from '@celeriac/contracts/http'
-import { isModelDoubt } from '@celeriac/core'
+import { isMapping, isModelDoubt } from '@celeriac/core'
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { RemoteFlags } from '../cli.ts'
@@ -24,6 +24,7 @@ interface TrainingChoice {
   readonly params: Readonly<Record<string, unknown>>
   /** The labels whose shares the held-out rows should keep. */
   readonly stratify: string | undefined
+  readonly hasTwoLabels?: boolean
 }
 
 /** Trainers take up to this many different whole numbers for classes. */
@@ -62,19 +63,35 @@ export async function completeTraining(
 ): Promise<TrainingRequest> {
   const { target, split, evaluate, transforms, group_col: group, time_col: time } = request
   const dataset = await client.getDataset(request.dataset)
-  const { algorithm, params, stratify } = await chooseTraining(client, dataset, target)
+  const { algorithm, params, stratify, hasTwoLabels } = await chooseTraining(client, dataset, target)
   const holdsOut = split === undefined && evaluate !== false && target !== undefined
   report(
     `training ${[request.algorithm ?? algorithm].flat().join(', ')} on ${dataset.name} (${dataset.rows ?? '?'} rows)${holdsOut ? '; a fifth of the rows is held out for the metrics' : ''}`,
   )
   if (holdsOut && (dataset.rows ?? Infinity) < tinyRows)
     report('warning: with so few rows, the metrics are only a rough guide')
+  const trainer = request.algorithm ?? algorithm
+  const prefersRarer = hasTwoLabels === true && (await takesRarePositive(client, trainer))
   return {
     ...request,
-    ...(request.algorithm === undefined && { algorithm, params: { ...params, ...request.params } }),
+    algorithm: trainer,
+    params: {
+      ...(request.algorithm === undefined && params),
+      ...(prefersRarer && { rare_positive: true }),
+      ...request.params,
+    },
     ...(holdsOut && { split: { test: heldOutShare, ...((group ?? time) === undefined && { stratify }) } }),
     transforms: transforms ?? 'auto',
   }
+}
+
+/** A list needs no such parameter, and a custom trainer or an older server would refuse it. */
+async function takesRarePositive(client: Client, trainer: string | readonly string[]): Promise<boolean> {
+  const { items } = await client.listAlgorithms({})
+  const known = items.find((each) => each.plain_name === trainer || each.algo_name === trainer)?.params[
+    'properties'
+  ]
+  return isMapping(known) && 'rare_positive' in known
 }
 
 async function chooseTraining(
@@ -93,7 +110,7 @@ async function chooseTraining(
     return { algorithm, params: { ...params, task: 'regression' }, stratify: undefined }
   // A class of fewer than three rows has none held out.
   const hasClasses = label.distinct <= mostClasses && label.nulls === 0 && (label.top[0]?.count ?? 0) >= 3
-  return { algorithm, params, stratify: hasClasses ? target : undefined }
+  return { algorithm, params, stratify: hasClasses ? target : undefined, hasTwoLabels: label.distinct === 2 }
 }
 
 /** Boosting scores rows with missing cells, but ignores categories of under ten rows. Its deep trees overfit small tables. */

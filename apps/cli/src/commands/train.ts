@@ -69,12 +69,13 @@ export const trainCommand: AddCommands = (program, cli) => {
     .option(
       '--algorithm <name>',
       'training algorithm, or several with commas to rank them (default: chosen for the table)',
-      (name: string, earlier: string | undefined) =>
-        earlier === undefined || earlier === name ? name : `${earlier},${name}`,
     )
     .option('--dataset <name>', 'name or id of an uploaded data set, in place of a file')
     .option('--target <column>', 'target column to predict')
-    .option('--positive <label>', 'the outcome that matters (default: the rarer one, or 1, true or yes)')
+    .option(
+      '--positive <label>',
+      'the outcome that matters (default: the rarer one; with --dataset and one --algorithm, the one that sorts last)',
+    )
     .option('--feature <column>', 'feature column; repeatable (default: all other columns)', collect)
     .option('-p, --param <name=value>', 'algorithm parameter, with a JSON or text value', collect)
     .addOption(

@@ -6,7 +6,7 @@ import {
   type ProblemView,
   type TrainBody,
 } from '@celeriac/contracts'
-import type { JsonObject } from '@celeriac/core'
+import { isMapping, type JsonObject } from '@celeriac/core'
 import { comparisonAlgorithm } from '@celeriac/dag'
 import { problemOf } from './training-problems.ts'
 import type { Training } from './training.ts'
@@ -17,36 +17,54 @@ interface PositiveSources {
   readonly readServed: () => Promise<JsonObject | undefined>
 }
 
-/** Programs read the probability of such a label as that of "yes", however common it is. */
-const meansYes = /^(-?\d+|y|yes|t|true|pos|positive)$/i
+interface PositiveChoice {
+  /** Absent if the trainer's own rule stands, which takes the label that sorts last. */
+  readonly label?: string
+  readonly notice: ProblemView
+}
 
-/** Returns null if the trainer's own rule stands, which takes the label that sorts last. */
+/** Between balanced labels, new rows would otherwise change the choice. `learning/training.py` has the same share. */
+const rareShare = 0.45
+
+/** Only a comparison and `rare_positive` change the label, because programs rely on the probabilities of other requests. */
 export async function choosePositive(
-  { deploy, evaluate }: TrainBody,
+  { evaluate }: TrainBody,
   { trainer, target, params }: Training,
   { readSample, readServed }: PositiveSources,
-): Promise<{ readonly label: string; readonly notice: ProblemView } | null> {
+): Promise<PositiveChoice | null> {
   const isNamed =
-    params['pre_value'] !== undefined ||
-    params['rare_positive'] !== undefined ||
-    (typeof evaluate === 'object' && ['pre_value', 'threshold'].some((name) => name in evaluate.params))
+    params['pre_value'] != null ||
+    params['rare_positive'] === false ||
+    (isMapping(params['params']) && params['params']['pre_value'] != null) ||
+    (typeof evaluate === 'object' && 'pre_value' in evaluate.params)
   if (isNamed || params['task'] === 'regression' || !('pre_value' in trainer.params.properties)) return null
-  const outcomes = listOutcomes(await readSample(), target)
-  const [rarer, other] = outcomes
-  if (rarer === undefined || other === undefined) return null
-  const last = rarer.isLast ? rarer : other
-  const served = await readServed()
-  const kept = findKeptOutcome(outcomes, served)
-  // A threshold in a request of an earlier release was chosen for the label that sorts last.
-  const mayChoose =
-    trainer.algo_name === comparisonAlgorithm ||
-    (deploy?.threshold === undefined && !meansYes.test(last.label))
-  const { label } = kept ?? (mayChoose ? rarer : last)
-  if (label === last.label) return null
-  const reason = kept === undefined ? 'it is the rarer label' : 'the serving version has it too'
-  const message = `probabilities, precision and recall are those of ${JSON.stringify(label)}, because ${reason}; to choose otherwise, set params.positive (--positive)`
-  return {
-    label,
-    notice: problemOf('warning', { code: 'positive_chosen', path: 'target', message, suggestion: null }),
+  const mayChoose = trainer.algo_name === comparisonAlgorithm || params['rare_positive'] === true
+  // Busy decoders must not refuse a request that needs the sample only for a warning.
+  const sample = await (mayChoose ? readSample() : readSample().catch(() => null))
+  const outcomes = sample === null ? [] : listOutcomes(sample, target)
+  const last = outcomes.find(({ isLast }) => isLast)
+  if (last === undefined) return null
+  const usual = outcomes.find(({ share }) => share < rareShare) ?? last
+  const kept = findKeptOutcome(outcomes, await readServed())
+  const { label } = kept ?? usual
+  if (label === last.label && usual === last) return null
+  if (mayChoose) {
+    const reason = kept === undefined ? 'it is the rarer label' : 'the serving version has it too'
+    return { label, notice: describeChoice('positive_chosen', label, `because ${reason}`) }
   }
+  return {
+    notice:
+      kept === undefined || kept === last
+        ? describeChoice('positive_is_common', last.label, `although ${JSON.stringify(usual.label)} is rarer`)
+        : describeChoice(
+            'positive_differs',
+            last.label,
+            `but the serving version gives those of ${JSON.stringify(label)}`,
+          ),
+  }
+}
+
+function describeChoice(code: string, label: string, clause: string): ProblemView {
+  const message = `probabilities, precision and recall are those of ${JSON.stringify(label)}, ${clause}; name the outcome that matters with params.positive (--positive)`
+  return problemOf('warning', { code, path: 'target', message, suggestion: null })
 }

@@ -68,7 +68,10 @@ async function checkWithPositive(
   })
   if (positive === null) return checked
   return {
-    training: { ...training, params: { ...training.params, pre_value: positive.label } },
+    training: {
+      ...training,
+      params: { ...training.params, ...(positive.label !== undefined && { pre_value: positive.label }) },
+    },
     warnings: [...warnings, positive.notice],
   }
 }

@@ -76,20 +76,28 @@ test('every fault of a list is reported at its place', () => {
   ])
 })
 
+const rare = { params: { rare_positive: true } }
+const list = { algorithm: ['knn', 'svm'] }
+
 test.each([
-  ['the rarer label', {}, undefined, 'late'],
-  ['left to a request that names it', { params: { positive: 'on time' } }, undefined, undefined],
-  ['unchanged for a threshold', { deploy: { name: 'm', threshold: 0.3 } }, undefined, undefined],
-  ['unchanged for yes and no', { target: 'paid' }, undefined, undefined],
-  ['the rarer label in any comparison', { target: 'paid', algorithm: ['knn', 'svm'] }, undefined, 'no'],
-  ['unchanged for a model that serves the other', {}, { positive_label: 'on time' }, undefined],
-  ['unchanged for a model that recorded none', {}, {}, undefined],
-  ['that of the serving version', { target: 'paid' }, { positive_label: 'no' }, 'no'],
-])('the positive label is %s', async (_, given, served, label) => {
+  ['unchanged for one algorithm', {}, undefined, undefined, 'positive_is_common'],
+  ['unchanged whatever is served', {}, { positive_label: 'late' }, undefined, 'positive_differs'],
+  ['left to a request that names it', { params: { positive: 'on time' } }, undefined, undefined, undefined],
+  ['the rarer one on request', rare, undefined, 'late', 'positive_chosen'],
+  ['the rarer one in a comparison', { ...list, target: 'paid' }, undefined, 'no', 'positive_chosen'],
+  ['that of the serving version', rare, { positive_label: 'on time' }, 'on time', 'positive_chosen'],
+  ['the last one if that version recorded none', list, {}, 'on time', 'positive_chosen'],
+])('the positive label is %s', async (_, given, served, label, code) => {
   const { body, training } = check(given)
   const chosen = await choosePositive(body, training, {
     readSample: async () => sample,
     readServed: async () => served,
   })
-  expect(chosen?.label).toBe(label)
+  expect([chosen?.label, chosen?.notice.code]).toEqual([label, code])
+})
+
+test('one algorithm is trained even if no sample can be read', async () => {
+  const { body, training } = check({})
+  const readSample = () => Promise.reject(new Error('busy'))
+  expect(await choosePositive(body, training, { readSample })).toBeNull()
 })
