@@ -234,3 +234,10 @@ def test_a_preview_executes_no_statements(workspace) -> None:
     params = {"connection": "db", "sql": "CREATE TABLE t (n)"}
     step = Step(workspace, "execute_sql", params, connections=connections, runs_code=True)
     assert (step.skipped, (workspace.root / "new.db").exists()) == ("side_effect", False)
+
+
+def test_text_values_are_suggested_from_the_whole_sample(workspace: Workspace) -> None:
+    lines = [f"{n},{town}" for n, town in enumerate(["a", "b", "b"] * 10 + ["", "x" * 300, "z"])]
+    dataset = workspace.dataset("7", "\n".join(["id,town", *lines, ""]), format="csv")
+    columns = Step(workspace, "read_file", {"data_id": dataset}).table["columns"]
+    assert [column.get("values") for column in columns] == [None, ["b", "a", "z"]]

@@ -21,6 +21,8 @@ export function withCellHints(schema: JsonObject, { params, columns, sample }: F
   if (shapeOf(schema) === 'scalars')
     return isText ? { ...schema, items: { ...objectIn(schema['items']), type: 'string' } } : schema
   const at = sample?.columns?.findIndex((column) => column.name === name) ?? -1
-  const cells = sample?.rows.flatMap((row) => (row[at] == null ? [] : showValue(row[at])))
+  const cells =
+    sample?.columns?.[at]?.values ??
+    sample?.rows.flatMap((row) => (row[at] == null ? [] : showValue(row[at])))
   return { ...schema, ...(isText && { type: 'string' }), examples: [...new Set(cells)].toSorted() }
 }

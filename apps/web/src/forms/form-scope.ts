@@ -18,7 +18,7 @@ export interface FormScope {
   readonly inputs: readonly FormInput[]
   /** The columns of the first input, or of the data set that the operator reads. */
   readonly columns: readonly ColumnChoice[] | null
-  /** The first rows of the first input, whose values are suggested. */
+  /** The preview of the first input, whose values are suggested. */
   readonly sample?: PreviewTable | undefined
   readonly params: JsonObject
   readonly algorithms: Algorithms

@@ -26,6 +26,7 @@ const outputSchema = z.object({
         name: z.string(),
         type: z.string(),
         nulls: z.number().int().describe('Missing values among the `row_count` rows.'),
+        values: z.array(z.string()).optional().describe('Up to 100 frequent values of a text column.'),
       }),
     )
     .nullable()

@@ -60,7 +60,14 @@ export const previewedOperatorSchema = z.object({
       type: z.string(),
       table: z
         .object({
-          columns: z.array(z.object({ name: z.string(), type: z.string(), nulls: z.number().int() })),
+          columns: z.array(
+            z.object({
+              name: z.string(),
+              type: z.string(),
+              nulls: z.number().int(),
+              values: z.array(z.string()).optional(),
+            }),
+          ),
           is_exact: z.boolean(),
           is_sample: z.boolean(),
           may_lack_matches: z.boolean().exactOptional(),

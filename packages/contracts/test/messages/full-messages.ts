@@ -375,7 +375,7 @@ export const writtenInFull = {
                 port: 0,
                 type: 'Table',
                 table: {
-                  columns: [{ name: 'a', type: 'string', nulls: 0 }],
+                  columns: [{ name: 'a', type: 'string', nulls: 0, values: ['a'] }],
                   is_exact: true,
                   is_sample: true,
                   may_lack_matches: true,

@@ -135,7 +135,7 @@ async function choosePreviewTeam(name: string, { store, teamGuard }: GuardDeps):
   return owner !== null && teamGuard.teams.includes(owner.team) ? owner.team : teamGuard.chooseTeam()
 }
 
-/** The columns stay, because the editor needs them for the operators that follow. */
+/** The names and types of columns stay, because the editor needs them for the operators that follow. */
 const hideData = (
   { failure, outputs, ...operator }: PreviewedOperator,
   hidesRows: boolean,
@@ -146,9 +146,11 @@ const hideData = (
     message: `the error is ${hiddenText}`,
     places: failure.places.map(({ path }) => ({ path })),
   },
-  outputs: outputs.map((output) =>
-    hidesRows && output.table ? { ...output, table: { ...output.table, rows: [] } } : output,
-  ),
+  outputs: outputs.map((output) => {
+    if (!hidesRows || output.table === null) return output
+    const columns = output.table.columns.map(({ name, type, nulls }) => ({ name, type, nulls }))
+    return { ...output, table: { ...output.table, columns, rows: [] } }
+  }),
 })
 
 const withProblems = (validation: ValidationView, more: readonly ProblemView[]): ValidationView => ({

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from pathlib import Path
 from typing import Any
+
+import pyarrow as pa
 
 from ..algorithms.algo_local_sql import check_query
 from ..algorithms.algo_local_write_file import check_path
@@ -20,7 +23,7 @@ from ..runtime.compat import zip
 from ..sql.expression import parse
 from ..storage import references, strict_json
 from ..tabular import statistics
-from ..tabular.columns import logical_type, require
+from ..tabular.columns import is_text, logical_type, require
 from .certainty import Certainty, advance, merge, would_fail_run
 from .effort import reduce_effort
 from .policy import find_manifest, why_not_run
@@ -29,6 +32,8 @@ from .sample import SCANNED_ROWS, SamplingContext, copy_head
 
 SHOWN_ROWS = 20
 SHOWN_CELLS = 2_000
+SUGGESTED_VALUES = 100
+SUGGESTED_FROM_ROWS = 10_000
 # A search has only one trial in a preview, which its message need not mention.
 ONLY_TRIAL = re.compile(r"^all 1 trials failed, the first in fold \d+: ")
 NOTHING: dict[str, Any] = {"outputs": {}, "metrics": {}, "compat": []}
@@ -209,9 +214,11 @@ class Step:
             return None
         table = TableArtifact(output["uri"]).read()
         shown = min(SHOWN_ROWS, max(1, SHOWN_CELLS // max(1, table.num_columns)))
+        suggested = min(SUGGESTED_VALUES, SHOWN_CELLS // max(1, table.num_columns))
         return {
             "columns": [
                 {"name": field.name, "type": logical_type(field.type), "nulls": column.null_count}
+                | ({"values": _list_frequent(column, suggested)} if is_text(field.type) else {})
                 for field, column in zip(table.schema, table.columns, strict=True)
             ],
             "is_exact": self.certainty.is_exact,
@@ -240,3 +247,10 @@ class Step:
 
 def _source_format(result: dict[str, Any]) -> Any:
     return tables.read_sidecar(result["outputs"]["0"]["uri"]).get("source", {}).get("format")
+
+
+def _list_frequent(column: pa.ChunkedArray, most: int) -> list[str]:
+    """Leaves long texts out, because a suggestion that is cut would match no cell."""
+    counted = column[:SUGGESTED_FROM_ROWS].cast(pa.large_string()).drop_null().value_counts()
+    counts = Counter(dict(zip(*(each.to_pylist() for each in counted.flatten()), strict=True)))
+    return [text for text, _ in counts.most_common(most) if len(text) <= statistics.PREVIEW_TEXT]
