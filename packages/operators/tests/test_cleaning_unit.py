@@ -65,6 +65,10 @@ def test_a_served_row_is_cleaned_like_the_table(workspace, step, cells, expected
         (replace(("a", "b"), ("a", "c")), ["a"], "twice"),
         (replace((7, "b")), ["007"], "put it in quotes"),
         (flag(">", "soon"), [1], "cannot be compared with 'soon'"),
+        (flag("> 0 OR 1 =", 1), [1], "op"),
+        (flag(">", "1 OR true"), [1], "cannot be compared"),
+        (replace((1, ["a"])), [1], "replacements"),
+        (("trim_text", {"case": "length"}), ["a"], "case"),
         (flag("contains", "1"), [1], "not text"),
         (flag(">", 1, name=NAME), [1], "already has a column"),
         (split(",", NAME, "b"), ["a"], "already has a column"),
@@ -75,3 +79,14 @@ def test_a_served_row_is_cleaned_like_the_table(workspace, step, cells, expected
 def test_a_setting_that_does_not_fit_the_column_is_refused(workspace, step, cells, message):
     with pytest.raises((InvalidInput, InvalidParams), match=message):
         workspace.run(f"algo_local_{step[0]}", step[1], workspace.table({NAME: cells}))
+
+
+@pytest.mark.parametrize("text", ["' || 'x", '" || "x', "é\\'\xa0/* $$", "$1 ?;--\n\u3000.*\\", "\u2019{0}%s"])
+def test_names_and_values_never_become_sql(workspace, text):
+    def run(name, cell, /, **params):
+        return workspace.run(f"algo_local_{name}", params, workspace.table({text: [cell]})).table().to_pylist()[0]
+
+    assert run("replace_values", text, column=text, replacements=[{"from": text, "to": text * 2}]) == {text: text * 2}
+    assert run("flag_rows", text, column=text, op="=", value=text, name="a", if_true=text)["a"] == text
+    assert run("split_column", f"1{text}2", column=text, separator=text, into=["a", text * 2])[text * 2] == "2"
+    assert run("trim_text", f" {text} ") == {text: text}

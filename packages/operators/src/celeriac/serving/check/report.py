@@ -159,6 +159,8 @@ def _describe(step: UnservedStep, tolerance: float, is_relative: bool) -> dict[s
         advice = "Learn from other rows in fit, name the label in target, and filter rows in another step"
         if UNSERVABLE_TYPE in step.fault:
             advice = "Convert that column to a number or text in an earlier operator"
+    elif step.effect == "makes" and step.algo_name in ("algo_local_join", "algo_dc_join"):
+        advice = "Look them up before each request, or leave them out of the features"
     elif step.effect == "fills":
         advice = "Use algo_local_fill_missing with a statistic or a constant"
     text = {
