@@ -115,6 +115,7 @@ test('a DAG gets its description, defaults and a paused schedule in the form', a
     await page.getByRole('combobox', { name: 'Schedule' }).selectOption(kind)
   await type('Default retries', '2')
   expect(await console.findings()).toEqual([])
+  await page.getByRole('region', { name: 'Operators', exact: true }).getByRole('searchbox').fill('http')
   await page
     .getByRole('button', { name: 'Wait for an HTTP answer', exact: true })
     .dragTo(page.locator('[data-canvas]'))

@@ -121,6 +121,7 @@ test('two files become a weekly model in at most 80 clicks', async () => {
   await analyst.useHeading('maker', 'Trim text')
   await leadsWith(/maker.*changed/)
   await analyst.useHeading('maker', 'Replace values')
+  await page.locator('datalist option[value="AIRBUS INDUSTRIE"]').first().waitFor({ state: 'attached' })
   await analyst.type('Old value', 'AIRBUS INDUSTRIE')
   await analyst.fill(analyst.field('New value'), 'AIRBUS')
   await expect
@@ -169,11 +170,12 @@ test('two files become a weekly model in at most 80 clicks', async () => {
   expect(published.source).not.toMatch(/expression|query/)
   expect(published.source).toMatch(/0 7 \* \* (1|mon)/)
   expect(edgesOf(published)).toContain('trim_text 0 → replace_values 0')
+  expect(edgesOf(published)).toContain('compare_models 1 → model_deploy 1')
   const { items } = await api.json('GET', '/api/v1/models?name=late')
   // Requests must bring the joined columns. The served model repeats every step after the join.
   expect(items[0].deployment.serving_check).toMatchObject({
     status: 'warning',
-    findings: [{ operator_id: 'join' }],
+    findings: [{ operator_id: 'join', effect: 'makes', columns: expect.arrayContaining(['seats', 'maker']) }],
   })
 
   // A heading of a stored output works too, by keyboard, in the middle of the DAG, and is undone in one step.

@@ -34,10 +34,9 @@ const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
 const tab = (page: Page, name: string | RegExp): Promise<void> => page.getByRole('tab', { name }).click()
 
 async function add(page: Page, name: string): Promise<void> {
-  await page
-    .getByRole('region', { name: 'Operators', exact: true })
-    .getByRole('button', { name, exact: true })
-    .dblclick()
+  const palette = page.getByRole('region', { name: 'Operators', exact: true })
+  await palette.getByRole('searchbox').fill(name)
+  await palette.getByRole('button', { name, exact: true }).dblclick()
   await page.getByRole('region', { name: `Operator ${name}`, exact: true }).waitFor()
 }
 

@@ -26,6 +26,9 @@ export function useAlgorithmName(): (manifest: AlgorithmManifest) => string {
 export const useHasCluster = (): boolean =>
   useRead(requests.listAlgorithms({ all: true })).data?.has_compute_platform !== false
 
+/** Whether a live worker has a connection. True until that is known. */
+export const useHasConnections = (): boolean => useRead(requests.listConnections()).data?.items.length !== 0
+
 /** The title of an algorithm by any of its names. An unknown name stays as it is. */
 export function useAlgorithmTitle(): (name: string) => string {
   const algorithms = useAlgorithms()

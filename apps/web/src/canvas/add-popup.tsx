@@ -1,6 +1,6 @@
 import { useCallback, useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useAlgorithms, useHasCluster } from '../api/algorithms.ts'
+import { useAlgorithms, useHasCluster, useHasConnections } from '../api/algorithms.ts'
 import { chooseOperatorIcon } from '../ui/operator-icon.tsx'
 import { addEntry } from './add-entry.ts'
 import { appliesModel, isTrainingPart, listLikelyNext, manifestIn } from './add-sources.ts'
@@ -15,6 +15,7 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
   const editor = useEditor()
   const algorithms = useAlgorithms()
   const hasCluster = useHasCluster()
+  const hasConnections = useHasConnections()
   const textOf = useEntryText()
   const advise = useAdvice()
   const { from, into } = popup
@@ -52,7 +53,7 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
   const isTraining = from?.side === 'out' && wanted.takes === 'Table' && isTrainingPart(graph, from)
   const find = useCallback(
     (search: string): readonly Found[] =>
-      findEntries(algorithms, { search, wanted, hasCluster }).map((entry): Found => {
+      findEntries(algorithms, { search, wanted, hasCluster, hasConnections }).map((entry): Found => {
         const { name, about, category } = textOf(entry)
         const texts =
           entry.kind === 'task'
@@ -65,7 +66,7 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
         const icon = chooseOperatorIcon({ manifest: manifestOfEntry(entry), category })
         return { id, ...texts, about, description, icon, tone: category, act }
       }),
-    [algorithms, wanted, hasCluster, isTraining, editor, popup, textOf, t],
+    [algorithms, wanted, hasCluster, hasConnections, isTraining, editor, popup, textOf, t],
   )
   return (
     <SearchPopup

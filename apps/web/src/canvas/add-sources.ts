@@ -110,6 +110,7 @@ export function listLikelyNext(graph: Graph, output: Output): readonly string[] 
   return trace.isTraining
     ? [
         'model_hist_gbdt',
+        'compare_models',
         'model_forest',
         'model_2c_l',
         'model_linear',

@@ -154,6 +154,8 @@ function chooseReport(graph: Graph, trainer: string, anchor: string | undefined)
       !sharesRows(graph, rows, trainer)
     )
   })
+  // A comparison has measured its winner on held-out folds, so it needs no evaluation.
+  if (evaluations.length === 0 && algorithmIn(graph, trainer) === 'compare_models') evaluations.push(trainer)
   const reports = listOutputs(graph, evaluations, 'Report')
   return reports.find(({ operator }) => operator === anchor) ?? single(reports)
 }

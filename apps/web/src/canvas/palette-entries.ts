@@ -83,14 +83,22 @@ function suits(entry: PaletteEntry, { takes, gives }: Wanted): boolean {
   )
 }
 
+interface EntryQuery {
+  readonly search: string
+  readonly wanted?: Wanted
+  readonly hasCluster?: boolean
+  readonly hasConnections?: boolean
+}
+
+function needsConnection(entry: PaletteEntry): boolean {
+  const params = manifestOfEntry(entry)?.params
+  return params?.required?.some((name) => params.properties[name]?.['x-connection'] === true) ?? false
+}
+
 /** What matches best comes first; without a search all, by category. */
 export function findEntries(
   algorithms: Algorithms,
-  {
-    search,
-    wanted = {},
-    hasCluster = true,
-  }: { readonly search: string; readonly wanted?: Wanted; readonly hasCluster?: boolean },
+  { search, wanted = {}, hasCluster = true, hasConnections = true }: EntryQuery,
 ): readonly PaletteEntry[] {
   const words = splitWords(search)
   const { likely = [] } = wanted
@@ -108,10 +116,12 @@ export function findEntries(
     .filter(({ executor }) => hasCluster || executor !== 'dc')
     .filter(({ algo_name: name }) => !Object.values(flowAlgorithms).includes(name))
     .map((manifest): PaletteEntry => ({ kind: 'algorithm', manifest }))
+  // A search still finds them, because the worker that has the connection may start later.
+  const hidesConnectors = !hasConnections && words.length === 0
   // Who types `reports.tell` means the task of this name.
   const typed = /^[\w-]+(\.[\w-]+)+$/.test(search.trim()) ? search.trim() : null
   return [...all, ...flowEntries(algorithms), { kind: 'task' as const, name: typed }]
-    .filter((entry) => suits(entry, wanted))
+    .filter((entry) => suits(entry, wanted) && !(hidesConnectors && needsConnection(entry)))
     .flatMap((entry) => {
       const rank = rankOf(entry, words)
       return rank === null ? [] : [{ entry, rank }]

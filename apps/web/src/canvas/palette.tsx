@@ -2,7 +2,7 @@ import { algorithmCategories } from '@celeriac/dag'
 import { useCallback, useMemo, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { isOnSpark } from '../api/algorithm-names.ts'
-import { useAlgorithmName, useHasCluster, type Algorithms } from '../api/algorithms.ts'
+import { useAlgorithmName, useHasCluster, useHasConnections, type Algorithms } from '../api/algorithms.ts'
 import { OperatorIcon } from '../ui/operator-icon.tsx'
 import { findEntries, idOfEntry, manifestOfEntry, type PaletteEntry } from './palette-entries.ts'
 import { findAdvice } from './palette-words.ts'
@@ -28,9 +28,10 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
   const [search, setSearch] = useState('')
   const frame = useRef<HTMLDivElement>(null)
   const hasCluster = useHasCluster()
+  const hasConnections = useHasConnections()
   const entries = useMemo(
-    () => findEntries(algorithms, { search, hasCluster }),
-    [algorithms, search, hasCluster],
+    () => findEntries(algorithms, { search, hasCluster, hasConnections }),
+    [algorithms, search, hasCluster, hasConnections],
   )
   const groups = [...algorithmCategories, 'flow' as const, 'task' as const, 'spark' as const]
     .map((category) => ({

@@ -38,6 +38,7 @@ export {
   Grid3x3,
   HardDriveDownload,
   HardDriveUpload,
+  History,
   Hourglass,
   Import,
   Inbox,

@@ -50,6 +50,8 @@ test.each([
   ['split hist_gbdt predict evaluate deploy', 'evaluate.0 hist_gbdt.0'],
   ['split hist_gbdt predict evaluate deploy<hist_gbdt', 'evaluate.0 hist_gbdt.0'],
   ['split gbdt predict evaluate hist_gbdt<gbdt deploy', 'hist_gbdt.0'],
+  ['compare_models deploy', 'compare_models.0 compare_models.1'],
+  ['split compare_models predict evaluate deploy<compare_models', 'compare_models.0 evaluate.0'],
   ['gbdt approval deploy', 'approval.null gbdt.0'],
   ['gbdt approval check_sql deploy', 'check_sql.null gbdt.0'],
   ['split gbdt predict<split.0 evaluate deploy<gbdt', 'gbdt.0'],

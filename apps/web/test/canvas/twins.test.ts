@@ -30,3 +30,13 @@ test('without a compute platform, the palette has nothing that needs one', () =>
   expect(listTwins(true)).toContain(twin.algo_name)
   expect(listTwins(false)).toEqual([])
 })
+
+test('without connections, only a search finds the operators that need one', () => {
+  const all = new Map(catalog.all().map((manifest) => [manifest.algo_name, manifest]))
+  const list = (search, hasConnections) => findEntries(all, { search, hasConnections }).map(idOfEntry)
+  expect(list('', true)).toContain('algo_local_read_sql')
+  expect(list('', false)).not.toContain('algo_local_read_sql')
+  expect(list('', false)).not.toContain('algo_local_wait_sql')
+  expect(list('', false)).toContain('algo_local_wait_file')
+  expect(list('sql', false)).toContain('algo_local_read_sql')
+})

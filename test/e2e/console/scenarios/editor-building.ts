@@ -51,6 +51,8 @@ export async function buildWithMouse(scene: Scene): Promise<void> {
   const connect = (from: string, output: number, to: string, input: number): Promise<void> =>
     portOf(page, from, `out-${output}`).dragTo(portOf(page, to, `in-${input}`))
 
+  await palette.getByRole('button', { name: 'Read file' }).waitFor()
+  await palette.getByRole('button', { name: 'Read SQL' }).waitFor({ state: 'detached' })
   expect(await palette.getByRole('button', { name: /Spark|Batch predict/ }).count()).toBe(0)
   await add('Read file', 0.5, 0.5)
   await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'credit' })
