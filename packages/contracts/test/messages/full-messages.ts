@@ -39,7 +39,6 @@ const task = contracts.encodeTaskMessage(
       context,
       cache: { dag: 'd1', refresh: true },
       viewPorts: [0],
-      itemLists: ['paths'],
       resources,
       jobResources: { ...resources, gpu: 2 },
       conf: { 'spark.sql.shuffle.partitions': '64' },
@@ -130,6 +129,10 @@ export const writtenInFull = {
         },
         sender,
       ),
+      'celeriac.local',
+    ),
+    'listing task': contracts.encodeTaskMessage(
+      contracts.operatorTaskMessage({ ...attempt, itemLists: ['paths'] }, sender),
       'celeriac.local',
     ),
     'dry task': contracts.encodeTaskMessage(

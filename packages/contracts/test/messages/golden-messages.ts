@@ -69,6 +69,7 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'preview request': requestOf(contracts.previewRequestSchema),
   'preview reply': replyOf(contracts.previewReplySchema),
   // No release has recorded these yet.
+  'listing task': decodeAttempt,
   'import check request': requestOf(contracts.importCheckSchema),
   'import check reply': replyOf(contracts.importCheckSchema),
   // These were first recorded for 85b453b2.
