@@ -107,7 +107,9 @@ function fillParams({ params, templates = [], forEach }: PlanOperator, values: R
 
 function setAt(whole: JsonValue, [step, ...rest]: Template['path'], value: JsonValue): JsonValue {
   if (step === undefined) return value
-  const parts = (typeof whole === 'object' ? { ...whole } : {}) as JsonObject
+  if (Array.isArray(whole))
+    return whole.map((each: JsonValue, at) => (at === Number(step) ? setAt(each, rest, value) : each))
+  const parts = isMapping(whole) ? whole : {}
   return { ...parts, [step]: setAt(parts[step] ?? null, rest, value) }
 }
 
