@@ -120,7 +120,10 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       const dataset = await findDataset(params.id, deps)
       const writer = await deps.store.findDatasetWriter(dataset.id)
       const files = (await deps.store.listDatasetFiles(dataset.id)).map(fileView)
-      return { status: 200, body: { ...datasetView(dataset, headers), written_by: writer ?? undefined, files } }
+      return {
+        status: 200,
+        body: { ...datasetView(dataset, headers), written_by: writer ?? undefined, files },
+      }
     },
   }),
   defineRoute('GET /api/v1/datasets/{id}/preview', {

@@ -20,7 +20,7 @@ let isPaused = false
 
 beforeAll(async () => {
   await site.start()
-  const { listUnjudgedRuns } = site.attentionStore
+  const listUnjudgedRuns = site.attentionStore.listUnjudgedRuns.bind(site.attentionStore)
   listQueue = async (limit) =>
     (await listUnjudgedRuns(limit)).map((run) => {
       if (!weeks.has(run.runId)) weeks.set(run.runId, weeks.size)

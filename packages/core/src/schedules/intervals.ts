@@ -1,4 +1,5 @@
 import type { Instant } from '../encoding/json.ts'
+import { parseInstant } from '../time/zone-clock.ts'
 
 /** The time from `startAt` up to, but not including, `endAt`. */
 export interface Interval {
@@ -38,8 +39,8 @@ export const intervalOfTimes = (times: {
   readonly interval_start: string
   readonly interval_end: string
 }): Interval => ({
-  startAt: Date.parse(times.interval_start),
-  endAt: Date.parse(times.interval_end),
+  startAt: parseInstant(times.interval_start) ?? NaN,
+  endAt: parseInstant(times.interval_end) ?? NaN,
 })
 
 const dayMs = 86_400_000

@@ -52,7 +52,7 @@ def compare_classes(metrics: dict[str, Any], cells: NDArray[Any], names: Sequenc
         _keep_measured(baseline, metrics) | {"balanced_accuracy": chance},
         (balanced - chance) / (1 - chance) if len(present) > 1 else None,
         names[commonest],
-        {names[index]: float(each.recall[index]) for index in present},
+        {names[index]: float(each.recall[index]) for index in map(int, present)},
     )
 
 

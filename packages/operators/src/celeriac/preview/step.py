@@ -61,7 +61,8 @@ def run_step(task: dict[str, Any]) -> dict[str, Any]:
 
 class Step:
     def __init__(self, task: dict[str, Any], settings: dict[str, Any]) -> None:
-        self._task, self._settings = task | {"skips_verdicts": True}, settings
+        self._task: dict[str, Any] = task | {"skips_verdicts": True}
+        self._settings = settings
         self._inputs = [Certainty(**each) for each in settings["inputs"]]
         self._name: str = task["algo_name"].removeprefix("algo_local_")
         self.certainty = merge(self._inputs)

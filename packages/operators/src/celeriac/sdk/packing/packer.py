@@ -212,8 +212,8 @@ class Packer:
         if use.action == "import":
             is_open = text.startswith("*")
             names = [each for each, _, _ in self._texts] if is_open else [text]
-            found = [self._guess_import(name, module, use.line) for name in names]
-            if is_open and not any(found) and not self._has_includes:
+            guesses = [self._guess_import(name, module, use.line) for name in names]
+            if is_open and not any(guesses) and not self._has_includes:
                 message = 'the name of this module is computed, so it is not packed; add "# celeriac: include PATH"'
                 if not re.search(r"#\s*celeriac:\s*ok\b", self._sources[module].split("\n")[use.line - 1]):
                     self._selection.report(wish, f'{message}, or "# celeriac: ok" if the workers have it')
