@@ -65,12 +65,16 @@ test('a held due time misses its deadline, is explained, can be released, and is
     'the source broken has not covered',
   )
 
+  await publish('added', { cron: '@hourly', start_paused: true, after: [{ dag: 'broken' }] })
   const failure = (await site.listRuns('broken'))[0]!.id
   await site.call('PUT', 'teams/vault')
   await site.call('POST', 'teams/vault/moves', { objects: [{ kind: 'dag', name: 'broken' }] })
   for (const isPrivate of [true, false]) {
     await site.call('PUT', 'teams/vault', { private: isPrivate })
     expect(JSON.stringify(await site.call('GET', 'schedules/covered')).includes(failure)).toBe(!isPrivate)
+    const refusal = await celeriac('backfill added --from 2023-05-01T01:00:00Z --to 2023-05-01T01:00:00Z')
+    expect(refusal).toContain('has not covered')
+    expect(refusal.includes(failure)).toBe(!isPrivate)
   }
 
   await site.call('POST', 'schedules/covered/release')

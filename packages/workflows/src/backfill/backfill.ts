@@ -23,7 +23,7 @@ import { planPartImpact } from '../runs/partial/part-impact.ts'
 import type { PlanDeps } from '../runs/partial/plan-run.ts'
 import { planSelection, submitSelection } from '../runs/partial/submit-selection.ts'
 import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
-import { findShortfalls } from '../schedules/source-coverage.ts'
+import { findShortfalls, hidePrivateRuns } from '../schedules/source-coverage.ts'
 import type { MaterializeDeps } from '../tables/materialize-view.ts'
 import { cancelBackfill } from './cancel-backfill.ts'
 import { chooseSteps, type BackfillPlan } from './choose-steps.ts'
@@ -124,16 +124,25 @@ const describeRun = ({ context, part }: BackfillStep) => ({
   replaces: part?.replaces,
 })
 
+const maxNamedGaps = 3
+
 /** The runs of a backfill are not held, so the sources of its schedule must have covered them already. */
 async function refuseUncovered({ schedule, steps }: BackfillPlan, { store }: BackfillDeps): Promise<void> {
   if (schedule === null || !waitsForCoverage(schedule)) return
   const needed = steps.flatMap(({ action, context }) => (action === 'run' ? intervalOfTimes(context) : []))
   const [first] = await findShortfalls(schedule, needed, store)
-  // The message names an interval of this DAG, because the source may have become private.
-  const gap = first?.held[0]
-  if (first === undefined || gap === undefined) return
+  if (first === undefined) return
+  const { uncovered, failed } = await hidePrivateRuns(first, schedule, store)
+  const gaps = uncovered
+    .slice(0, maxNamedGaps)
+    .map(({ startAt, endAt }) => `${isoOf(startAt)} to ${isoOf(endAt)}`)
+  const more = uncovered.length > gaps.length ? ` and ${uncovered.length - gaps.length} more` : ''
+  // A plain backfill keeps a failed run, so it would not close this gap.
+  const advice = failed
+    ? `its run ${failed.id} did not succeed, so backfill it with --reprocess failed`
+    : 'backfill it first'
   throw backfillRefused(
-    `the source ${first.source.name} has not covered all of ${isoOf(gap.startAt)} to ${isoOf(gap.endAt)}; backfill it first, or give the due times with --cron (over HTTP: when) to run without it`,
+    `the source ${first.source.name} has not covered all of ${gaps.join(', ')}${more}; ${advice}, or give the due times with --cron (over HTTP: when) to run without it`,
   )
 }
 

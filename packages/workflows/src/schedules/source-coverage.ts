@@ -138,7 +138,7 @@ export async function findHolds(follower: ScheduleRecord, store: Store): Promise
 }
 
 /** A source may have become another team's private DAG. The follower then learns only which of its own intervals wait. */
-async function hidePrivateRuns(
+export async function hidePrivateRuns(
   shortfall: Shortfall,
   { name }: ScheduleRecord,
   store: Store,

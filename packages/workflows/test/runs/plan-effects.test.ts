@@ -3,9 +3,17 @@ import { catalog } from '../../../dag/test/document/documents.ts'
 import { planEffects } from '../../src/runs/impact/plan-effects.ts'
 
 const store = { planDeployment: async () => ({ held: null, hasChampion: false }) }
-const effectsOf = (names: string[]) =>
+const effectsOf = (names: string[], more = {}) =>
   planEffects(
-    names.map((id) => ({ id, algoName: id, executor: 'local', params: {}, inputs: [], upstream: [] })),
+    names.map((id) => ({
+      id,
+      algoName: id,
+      executor: 'local',
+      params: {},
+      inputs: [],
+      upstream: [],
+      ...more,
+    })),
     { id: 'run', dagId: null, datasets: {} },
     { store, algorithms: catalog },
   )
@@ -29,4 +37,12 @@ test('of the built-in algorithms, a plan lists exactly those that write or call 
 
 test('a plan lists an algorithm that does not declare its effects', async () => {
   expect(await effectsOf(['post_report'])).toMatchObject([{ kind: 'undeclared', target: '' }])
+})
+
+test('a plan lists a Python operator with outputs only if it has a connection', async () => {
+  const params = { outputs: [{ name: 'rows', type: 'Table' }] }
+  expect(await effectsOf(['algo_local_python'], { params })).toEqual([])
+  expect(await effectsOf(['algo_local_python'], { params, connectionParams: ['connections'] })).toMatchObject(
+    [{ kind: 'code' }],
+  )
 })

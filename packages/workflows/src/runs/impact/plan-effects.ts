@@ -69,12 +69,13 @@ async function findReplaced(
 }
 
 function findUnskippedEffect(
-  { wait, algoName, params }: PlanOperator,
+  { wait, algoName, params, connectionParams }: PlanOperator,
   algorithms: AlgorithmCatalog,
 ): 'dag' | 'code' | null {
   if (wait !== undefined) return wait.kind === 'run' ? 'dag' : null
   if (algorithms.get(algoName)?.effects?.includes('code') !== true) return null
-  // Code cannot be inspected. A Python operator without outputs exists for its effects.
+  // Code cannot be inspected. A Python operator without outputs exists for its effects, and one with a connection can write to it.
+  if (connectionParams !== undefined) return 'code'
   const { outputs } = params
   return !isPythonStep(algoName) || (Array.isArray(outputs) && outputs.length === 0) ? 'code' : null
 }
