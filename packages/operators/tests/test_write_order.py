@@ -4,6 +4,7 @@ import datetime as dt
 import itertools
 from decimal import Decimal
 
+import pyarrow as pa
 import pytest
 
 from sql_servers import only, refusal, warnings_of
@@ -90,3 +91,11 @@ def test_a_stored_time_may_be_infinite(db):
     write(db, 2, rows, **params)
     db.sql("INSERT INTO t VALUES ('infinity')")
     assert "newer data" in write(db, 1, rows, **params)
+
+
+def test_an_empty_first_write_warns_of_its_text_columns_and_so_do_later_numbers(db):
+    empty = pa.array([], pa.string())
+    assert "all its columns are text" in write(db, 1, {"k": empty, "v": empty}, **UPSERT)
+    assert write(db, 2, {"k": ["a"], "v": ["8"]}, **UPSERT) == ""
+    assert 'the numbers in "v"' in write(db, 3, {"k": ["a"], "v": [9]}, **UPSERT)
+    assert "newer_by takes 10 for older" in write(db, 4, {"k": ["a"], "v": [10]}, newer_by="v", **UPSERT)

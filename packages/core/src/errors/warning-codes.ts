@@ -78,6 +78,8 @@ export const warningCodes = {
     sql_columns_missing:
       'The input lacks columns of the table that have no default. Check its source, or set `missing_columns`.',
     sql_not_atomic: 'A statement ended the transaction early. Look for a `COMMIT`, as in a procedure.',
+    sql_stored_as_text:
+      'The table stores numbers as text, or was created with only text columns from an empty input. Change its column types.',
     sql_nothing_written: 'The table was not created, because the input has no columns. Check its source.',
     sql_rows_deleted: 'Rows were deleted and none written, because the input is empty. Check its source.',
     sql_keys_merged: 'An upsert matched a key with another spelling. Use a binary collation without padding.',

@@ -69,6 +69,7 @@ class TableWrite:
                 if not target.columns:
                     created.enter_context(database.creating(target, self._define_columns(), has_key=bool(self._keys)))
                     print(f"creating {target}")
+                    self._warn_of_unknown_types(target)
                     target = database.resolve(self._name)
                 self._write_rows(target, target.match(self._names), order)
                 receipt.insert(self._content, self._source.rows)
@@ -99,6 +100,28 @@ class TableWrite:
             definitions.append(f"PRIMARY KEY ({', '.join(map(quote, self._keys))})")
         return ", ".join(definitions)
 
+    def _warn_of_unknown_types(self, target: Target) -> None:
+        # The columns of an empty pandas frame have no types, and arrive here as text.
+        if not self._source.rows and all(plain_type(kind) == pa.string() for kind in self._source.schema.types):
+            problem = f"{target} is created from an input without rows, and all its columns are text"
+            advice = "if later rows have numbers or times, drop it and create it with their types"
+            self._ctx.warn("sql_stored_as_text", f"{problem}; {advice}")
+
+    def _warn_of_numbers_as_text(self, target: Target, columns: list[TargetColumn]) -> None:
+        """A single text column among typed ones is probably meant to be text, so it counts only as newer_by."""
+        names = [
+            field.name
+            for field, column in zip(self._source.schema, columns, strict=True)
+            if column.type == pa.string()
+            and (pa.types.is_integer(field.type) or pa.types.is_floating(field.type) or pa.types.is_decimal(field.type))
+        ]
+        if self._newer_by in names:
+            problem = f'"{self._newer_by}" is text in {target}, so newer_by takes 10 for older than 9'
+            self._ctx.warn("sql_stored_as_text", f"{problem}; give the column a numeric type, and write the rows again")
+        elif names and len(columns) > 1 and all(column.type == pa.string() for column in target.columns):
+            problem = f'all columns of {target} are text, so the numbers in "{names[0]}" sort 10 before 9'
+            self._ctx.warn("sql_stored_as_text", f"{problem}; change the table's types, or cast the input to text")
+
     def _warn_of_missing(self, target: Target) -> None:
         names = {name.casefold() for name in self._names}
         problem = target.describe_missing([each for each in target.columns if each.name.casefold() in names])
@@ -116,6 +139,7 @@ class TableWrite:
                 change = f'column "{column.name}" of {target} is {column.declared}, which keeps about 7 digits'
                 self._ctx.warn("sql_value_changed", f"{change}; make it DOUBLE PRECISION to keep all")
         self._warn_of_missing(target)
+        self._warn_of_numbers_as_text(target, columns)
         if self._ctx.params["mode"] == "replace":
             self._replace(target, columns, order)
         elif columns and self._ctx.params["mode"] == "upsert":
