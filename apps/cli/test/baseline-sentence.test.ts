@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { baselineSentence } from '../src/output/baseline-sentence.ts'
 import { metricsTable } from '../src/output/metrics-table.ts'
+import { valueLines } from '../src/output/wait-lines.ts'
 
 const scores = { accuracy: 0.758, baseline_accuracy: 0.766, baseline_balanced_accuracy: 0.5 }
 const folds = { cv_rmse: 1234.4, baseline_cv_rmse: 2000, cv_beats_baseline: 1 }
@@ -25,4 +26,18 @@ test('the table of metrics ends with a sentence for each operator that has a bas
   expect(metricsTable({ operators }, { columns: 80, paint: (_, text) => text }).split('\n\n')[1]).toBe(
     'test: The model does not clearly beat the baseline: its accuracy is 0.758, and\n  always answering "on time" gives 0.766.',
   )
+})
+
+test('a ranking of models is a table, and any other value of that name stays JSON', () => {
+  const entries = [{ algorithm: 'knn', score: 0.9, margin: 0.01, standing: 'best' }]
+  const operators = [
+    { id: 'compare', values: { ranking: { metric: 'auc', folds: 5, entries, important_columns: [] } } },
+    { id: 'own', values: { ranking: [2, 1] } },
+  ]
+  expect(valueLines({ operators }, { columns: 80, paint: (_, text) => text })).toEqual([
+    'compare: ranking on 5 folds of the training rows:',
+    expect.stringMatching(/^algorithm +auc/),
+    expect.stringMatching(/^knn +0.9000 +0.0100 +best/),
+    'own.ranking = [2,1]',
+  ])
 })

@@ -200,6 +200,6 @@ function printRun(run: RunView, cli: Cli): void {
 function printEnd(run: RunView, { io }: Cli): void {
   const metrics = metricsTable(run, io)
   if (metrics !== '') io.out(`\n${metrics}`)
-  for (const line of [...valueLines(run), ...heldVersionLines(run), ...dryRunLines(run)]) io.out(line)
+  for (const line of [...valueLines(run, io), ...heldVersionLines(run), ...dryRunLines(run)]) io.out(line)
   for (const line of failureLines(run, io)) io.out(line)
 }

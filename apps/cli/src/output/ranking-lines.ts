@@ -1,7 +1,6 @@
 import type { RankingView } from '@celeriac/contracts/http'
-import type { Io } from '../io.ts'
 import { oneLine } from './legible.ts'
-import { renderTable } from './table.ts'
+import { renderTable, type TableRoom } from './table.ts'
 
 const standings = {
   best: 'best',
@@ -19,13 +18,13 @@ export const describeImportance = (columns: RankingView['important_columns']): s
 
 export function* rankingLines(
   { metric, folds, entries, important_columns: columns }: RankingView,
-  io: Io,
+  io: TableRoom,
 ): Generator<string> {
   yield `ranking on ${folds} folds of the training rows:`
   yield renderTable<RankingView['entries'][number]>(
     [
-      { title: 'algorithm', value: ({ algorithm }) => algorithm },
-      { title: metric, align: 'right', value: ({ score }) => formatScore(score) },
+      { title: 'algorithm', value: ({ algorithm }) => oneLine(algorithm) },
+      { title: oneLine(metric), align: 'right', value: ({ score }) => formatScore(score) },
       { title: '± (95 %)', align: 'right', value: ({ margin }) => formatScore(margin) },
       { title: '', value: ({ standing }) => standings[standing] },
     ],

@@ -1,8 +1,11 @@
 /** How waits, items, child runs and values read in a terminal. Users' text is kept to one line. */
 import type { ItemCountsView, OperatorTaskView, RunView } from '@celeriac/contracts'
+import { rankingSchema } from '@celeriac/contracts/http'
 import { isFinalTaskState, operatorTaskStates } from '@celeriac/core'
 import { localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
+import { rankingLines } from './ranking-lines.ts'
+import type { TableRoom } from './table.ts'
 
 /** Empty unless the operator is waiting, or is a `for_each` that has read its list. */
 export function waitNote({ state, wait, items, child_run_id: child }: OperatorTaskView): string {
@@ -49,10 +52,16 @@ export function valueText(value: unknown): string {
   return text.length > longestValue ? `${text.slice(0, longestValue)}…` : text
 }
 
-export const valueLines = (run: RunView): string[] =>
+function describeValue(id: string, name: string, value: unknown, io: TableRoom): string[] {
+  const ranking = name === 'ranking' ? rankingSchema.safeParse(value).data : undefined
+  if (ranking === undefined) return [oneLine(`${id}.${name} = ${valueText(value)}`)]
+  return `${oneLine(id)}: ${[...rankingLines(ranking, io)].join('\n')}`.split('\n')
+}
+
+export const valueLines = (run: RunView, io: TableRoom): string[] =>
   run.operators.flatMap(({ id, values = {}, values_left_out: leftOut = [], values_hidden: isHidden }) =>
     Object.entries(values)
-      .map(([name, value]) => oneLine(`${id}.${name} = ${valueText(value)}`))
+      .flatMap(([name, value]) => describeValue(id, name, value, io))
       .concat(
         leftOut.map((name) => oneLine(`${id}.${name} is ${isHidden ? 'sensitive' : 'too large to show'}`)),
       ),

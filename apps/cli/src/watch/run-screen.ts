@@ -56,7 +56,7 @@ function linesBelow(run: RunView, io: Screen): number {
   const metrics = metricsTable(run, io)
   return (
     (metrics === '' ? 0 : metrics.split('\n').length + 1) +
-    valueLines(run).length +
+    valueLines(run, io).length +
     failureLines(run, io).length +
     1
   )
