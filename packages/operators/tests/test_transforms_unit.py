@@ -144,7 +144,7 @@ class TestFillMissing:
         assert message in caught.value.message
 
     def test_a_column_without_values_has_no_statistic(self, workspace: Workspace) -> None:
-        with pytest.raises(InvalidInput, match='column "a" has no values at all'):
+        with pytest.raises(InvalidInput, match=r'column "a" has no values at all.*source or join'):
             apply(workspace, "fill_missing", {"a": [None, None]})
 
 

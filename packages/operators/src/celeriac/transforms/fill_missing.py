@@ -176,7 +176,11 @@ def _statistic(name: str, column: pa.ChunkedArray, strategy: str, constant: Any)
         return _json(scalar(name, constant, column.type).as_py())
     present = pc.drop_null(column)
     if len(present) == 0:
-        raise InvalidInput(f'column "{name}" has no values at all; {strategy} cannot be fitted on it', column=name)
+        raise InvalidInput(
+            f'column "{name}" has no values at all; {strategy} cannot be fitted on it. '
+            "Check the source or join that supplies it, or remove the column",
+            column=name,
+        )
     if strategy in ("mean", "median"):
         if not is_numeric(column.type):
             kind = logical_type(column.type)
