@@ -104,13 +104,12 @@ test('two files become a weekly model in at most 80 clicks', async () => {
   for (const [name, text] of Object.entries(files)) await analyst.upload(name, text)
   await analyst.open('DAGs')
   await analyst.press('New DAG')
-  for (const name of ['planes', 'flights']) {
+  for (const name of ['flights', 'planes']) {
     await analyst.add('Read file')
     await analyst.choose('Data set', name)
   }
   await analyst.add('Join')
-  await analyst.press(/^Join, right/)
-  await analyst.click(page.getByRole('option', { name: '(planes)' }))
+  await page.getByRole('button', { name: /^Join, right.*planes/ }).waitFor()
   await analyst.press(/^Add to Key/)
   const prompt = page.getByRole('group', { name: /^Row Key/ }).getByText('Choose a column.')
   expect(await prompt.getAttribute('data-tone')).toBe('idle')

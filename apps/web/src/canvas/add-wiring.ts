@@ -63,6 +63,13 @@ export function wireThrough(
 
 function follow(graph: Graph, id: string, anchor: string): DagDocument {
   const { document, manifests } = graph
+  const pair = findPair(graph, id, anchor)
+  if (pair !== undefined)
+    return pair.reduce(
+      (wired, { operator: source, index: sourcePort }, targetPort) =>
+        connect(wired, { edge: { source, sourcePort, target: id, targetPort } }),
+      document,
+    )
   const fit = firstFit(document, manifests, { source: anchor, target: id })
   // An evaluation below a trainer is about the model's predictions, not about its training rows.
   if (fit?.isFittedTable === true && isEvaluation(graph, id)) {
@@ -75,6 +82,20 @@ function follow(graph: Graph, id: string, anchor: string): DagDocument {
   return fit === null || (fit.edge.sourcePort === null && !hasFlow(graph, anchor, id))
     ? document
     : connect(document, { edge: fit.edge, isMultiple: fit.isMultiple })
+}
+
+/** A join takes the only two unused tables. The older source goes left, because people read their main table first. */
+function findPair(graph: Graph, id: string, anchor: string): readonly Output[] | undefined {
+  if (algorithmIn(graph, id) !== 'join') return undefined
+  const { document } = graph
+  const ids = [...document.operators.keys()]
+  const ends = ids.filter((each) => each !== id && !document.edges.some(({ source }) => source === each))
+  const tables = listOutputs(graph, ends, 'Table')
+  if (tables.length !== 2 || tables.filter(({ operator }) => operator === anchor).length !== 1)
+    return undefined
+  const findStart = ({ operator }: Output): number =>
+    Math.min(...[operator, ...reachedFrom(document, operator, 'upstream')].map((each) => ids.indexOf(each)))
+  return tables.toSorted((a, b) => findStart(a) - findStart(b))
 }
 
 const hasFlow = ({ document }: Graph, ...ids: string[]): boolean =>

@@ -28,7 +28,7 @@ export function Measures({ metrics, positive, baselineLabel }: MeasuresProps) {
           key={name}
           title={`${name} = ${value}${isKnownMeasure(name) ? `\n${t(`meaning.${name}`)}` : ''}`}
         >
-          <dt className="ellipsis">{isKnownMeasure(name) ? t(`measure.${name}`) : name}</dt>
+          <dt>{isKnownMeasure(name) ? t(`measure.${name}`) : name}</dt>
           <dd>
             {number(value)}
             <PositiveLabel label={measuredLabel(name, positive)} />

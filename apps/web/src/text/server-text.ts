@@ -46,7 +46,8 @@ export function warningText(
   titleOf = (id: string): string => id,
 ): string {
   const advice = readRowWiseAdvice(warning.message)
-  if (advice === null) return translated('warning', warning, { columns: warning.columns?.join(', ') ?? '…' })
+  const named = warning.columns === undefined ? '' : `：${warning.columns.join(', ')}`
+  if (advice === null) return translated('warning', warning, { columns: named })
   const columns = /^makes (.+), and a served model/.exec(advice.finding)?.[1]
   const finding = columns === undefined ? advice.finding : i18next.t('canvas:rowWise.makes', { columns })
   return i18next.t('canvas:rowWise.advice', { name: titleOf(advice.operator), finding })

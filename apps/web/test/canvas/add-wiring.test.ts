@@ -97,3 +97,13 @@ test('an operator from a heading takes over all edges of its table', () => {
     wired.edges.map(({ source, target, targetPort }) => `${source} ${target}.${targetPort}`).toSorted(),
   ).toEqual(['left join.0', 'right trim.0', 'trim join.1', 'trim sort.0'])
 })
+
+test.each([
+  ['read_sql join', ['read_file', 'read_sql']],
+  ['read_sql sort<read_file join', ['sort', 'read_sql']],
+  ['read_sql read_predictions join', ['read_predictions', undefined]],
+  ['split join', ['split', undefined]],
+])('after read_file %s, the left and right tables are %j', (clicks, sides) => {
+  const edges = build(`read_file ${clicks}`).document.edges.filter(({ target }) => target === 'join')
+  expect([0, 1].map((port) => edges.find(({ targetPort }) => targetPort === port)?.source)).toEqual(sides)
+})

@@ -2,7 +2,7 @@ import { isErrorCode, readingDoubtCodes, warningCodes } from '@celeriac/core'
 import { problemCodes } from '@celeriac/dag'
 import { afterAll, expect, test } from 'vitest'
 import { texts as english } from '../../src/text/en/index.ts'
-import { errorText, problemText } from '../../src/text/server-text.ts'
+import { errorText, problemText, warningText } from '../../src/text/server-text.ts'
 import { loadTexts } from '../../src/text/texts.ts'
 import { texts } from '../../src/text/zh/index.ts'
 
@@ -42,6 +42,9 @@ test("the server's messages are shown in the language of the page, and lose no p
   )
   expect(errorText({ code: 'AUTH_CREDENTIALS', message: 'wrong' })).toBe('用户名或密码不正确')
   expect(errorText({ code: 'OF_A_NEWER_SERVER', message: 'as it is' })).toBe('as it is')
+  const leak = { code: 'leaking_feature', message: 'a leak' }
+  expect(warningText(leak)).toContain('标签。')
+  expect(warningText({ ...leak, columns: ['delay'] })).toContain('标签：delay。')
   await loadTexts('en')
   expect(problemText(missing)).toBe(missing.message)
 })

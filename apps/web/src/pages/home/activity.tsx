@@ -60,6 +60,7 @@ function Runs({ part, states }: RunsProps) {
                   <State state={run.state} isShort />
                   <Link to="/runs/$run" params={{ run: run.id }} title={run.dag_name}>
                     {run.dag_name}
+                    {run.is_draft === true && <span className="hint">{` · ${t('draftRun')}`}</span>}
                     {isDueEarlier(run) && (
                       <span className="hint">{` · ${t('dueAt', { at: short(run.due_at) })}`}</span>
                     )}
