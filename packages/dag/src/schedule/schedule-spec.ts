@@ -97,8 +97,10 @@ const limitSources = <Source extends z.ZodType<Parameters<typeof sourceKey>[0]>>
 
 const onlyDags =
   'beside cron, every or solar it can be `previous` or a list of DAGs, such as [{ dag: orders }]; to follow a data set or a model, remove the times'
+// The published schema gives the items of `after` one shape, with or without due times.
+const dagSources = limitSources(z.array(sourceSchema.pipe(sourceSchemas.dag)))
 const after = z
-  .union([z.literal('previous'), limitSources(z.array(sourceSchemas.dag))], { error: onlyDags })
+  .union([z.literal('previous'), dagSources], { error: onlyDags })
   .refine(
     (given) => given === 'previous' || given.every((source) => source.backfills !== false),
     'a backfill always covers its interval; remove backfills: false',
