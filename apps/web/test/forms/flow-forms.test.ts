@@ -100,10 +100,10 @@ test.each([
   expect(options(html)).toContain('finally')
 })
 
-test('a timed schedule can wait for its previous run, and any other for events', () => {
+test('a timed schedule can wait for its previous run or other DAGs, and any other for events', () => {
   const after = (schedule: string | JsonObject): string =>
     draw(createElement(AfterField, { schedule, onChange() {} }))
-  expect(labels(after('0 2 * * *'))).toEqual(['Wait for the previous run'])
+  expect(labels(after('0 2 * * *'))).toEqual(['Wait for the previous run', 'Wait for other DAGs'])
   expect(values(after({ after: [{ dag: 'ingest' }, { drift: 'churn' }] }))).toEqual(['ingest', 'churn'])
 })
 

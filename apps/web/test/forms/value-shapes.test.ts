@@ -27,7 +27,7 @@ test('only free-form parameters of built-in algorithms are JSON boxes', () => {
       .filter(([, spec]) => kindOf(spec) === 'any')
       .map(([name]) => `${manifest.algo_name}.${name}`),
   )
-  expect(boxes).toEqual(['algo_local_http.body', 'algo_local_python.schema'])
+  expect(boxes).toEqual(['algo_local_http.body', 'algo_local_last_value.default', 'algo_local_python.schema'])
 })
 
 test.each([

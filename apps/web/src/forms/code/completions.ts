@@ -133,6 +133,8 @@ const stepApi: readonly Suggestion[] = [
     detail: 'dict',
     kind: 'value',
   })),
+  { label: 'due_at', detail: 'datetime', kind: 'value' },
+  { label: 'interval', detail: '(start, end)', kind: 'value' },
   { label: 'connection', detail: '(name)', kind: 'function' },
   { label: 'skip', detail: '(reason="")', kind: 'function' },
   { label: 'not_yet', detail: '(note="", after=None)', kind: 'function' },
