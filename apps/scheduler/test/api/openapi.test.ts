@@ -152,6 +152,7 @@ test('headers and query parameters are described', () => {
     'options_from',
     'replace',
     'keep_columns',
+    'x-celeriac-file',
   ])
   expect(document.paths['/api/v1/runs'].post.parameters).toContainEqual(
     expect.objectContaining({ name: 'Idempotency-Key', in: 'header', required: false }),
