@@ -3,6 +3,7 @@ import { isOnSpark, plainName, shortName } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
 import { flowAlgorithms, flowManifest } from '../document/flow-manifests.ts'
 import { flowKinds, type FlowKind } from '../document/flow-operators.ts'
+import { listIn } from '../document/json.ts'
 import { matchesTerm, splitWords } from './palette-words.ts'
 
 /** A node for the canvas: an algorithm, a flow operator, or a Celery task whose name is typed. */
@@ -92,7 +93,9 @@ interface EntryQuery {
 
 function needsConnection(entry: PaletteEntry): boolean {
   const params = manifestOfEntry(entry)?.params
-  return params?.required?.some((name) => params.properties[name]?.['x-connection'] === true) ?? false
+  return listIn(params?.['required']).some(
+    (name) => typeof name === 'string' && params?.properties[name]?.['x-connection'] === true,
+  )
 }
 
 /** What matches best comes first; without a search all, by category. */
