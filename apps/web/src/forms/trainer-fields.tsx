@@ -46,6 +46,7 @@ export function TrainerSelect({ names, value, onChange }: ValueInputProps) {
 
 /** The trainers that a comparison ranks. */
 export function TrainerToggles({ label, value, onChange }: ValueInputProps) {
+  const { t } = useTranslation('forms')
   const { algorithms } = useContext(FormScopeContext)
   const nameOf = useAlgorithmName()
   const chosen = listIn(value)
@@ -69,6 +70,7 @@ export function TrainerToggles({ label, value, onChange }: ValueInputProps) {
           </label>
         )
       })}
+      {chosen.length === 0 && <p className={styles['note']}>{t('search.usualTrainers')}</p>}
     </div>
   )
 }
