@@ -131,7 +131,7 @@ export function planEventFirings(
   return { firings, kept: news.all() }
 }
 
-/** What each source has to offer, for one due date or due time: the latest of those with the most news. */
+/** Describes each source's news for one due date or due time: the latest of those with the most news. */
 export function describeNews(
   sources: readonly EventSource[],
   events: readonly ScheduleEvent[],
