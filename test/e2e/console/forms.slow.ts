@@ -152,7 +152,7 @@ test('SQL is completed with tables, quoted columns and references, and a mistake
   })
   await field(page, 'Query').fill('')
   await page.keyboard.type('SELECT hom')
-  await suggestion(page, /home\.dest.*string/).click()
+  await suggestion(page, /home\.dest.*text/).click()
   await page.keyboard.type(', ${{ run.due_d')
   await suggestion(page, /run\.due_date/).click()
   await page.keyboard.type(' AS day\nFROM ')
@@ -271,7 +271,7 @@ dag:
 
 test('Enter and Escape during Chinese input add no column and close no dialog', async () => {
   const { console, page } = await openChain('ime', { summary: 'describe' })
-  await page.getByRole('button', { name: /automatic: all suitable columns/ }).click()
+  await page.getByRole('button', { name: /all columns/ }).click()
   const dialog = page.getByRole('dialog')
   const search = dialog.getByRole('searchbox')
   await search.focus()

@@ -40,7 +40,7 @@ test.each<[CodeLanguage, string, string[]]>([
   [
     'python',
     'ctx.|',
-    'value values metric figure file link checkpoint metrics curves files links connection skip not_yet'.split(
+    'value values metric figure file link checkpoint metrics curves files links due_at interval connection skip not_yet'.split(
       ' ',
     ),
   ],
