@@ -147,6 +147,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
       metrics: createMetrics({ processMetrics: false }).register(notificationMetricTable),
     }),
     algorithms,
+    hasComputePlatform: () => false,
     documents,
     artifacts,
     logger,

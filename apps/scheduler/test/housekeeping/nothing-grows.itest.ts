@@ -67,6 +67,8 @@ test('a second round of edits, runs, uploads and crashes leaves as many rows and
       await store.settleNotification(each, { state: 'delivered' })
     await letYearsPass()
   }
+  // A data set lists its last 20 files, so the rounds start with a full list.
+  for (let cell = 100; cell < 120; cell++) await upload(cell)
   await work(1)
   await pass()
   const before = await census()
