@@ -129,6 +129,7 @@ MODULES = {
 # For a module that was split, by its current name: the other parts, and the names that went there.
 NAMES = {
     "algorithms.algo_dc_read_table": {"spark.catalog": ["require_complete"]},
+    "algorithms.algo_local_join": {"preparing.join_matches": ["JOINS"]},
     "algorithms.algo_local_model_deploy": {"drift.spaced_rows": ["require_raw_columns"]},
     "algorithms.algo_local_model_predict": {
         "serving.table_scoring": ["CLUSTER_COLUMN", "POINTS_COLUMN", "add_probabilities", "no_rows"]
