@@ -17,3 +17,12 @@ test.each([
     expected,
   )
 })
+
+test('last_value turns references on, so that runs keep the value before anything refers to it', () => {
+  const details = {
+    since: { algo_name: 'last_value', params: { operator: 'fetch' } },
+    fetch: { task: 'fetch' },
+  }
+  const result = parse(JSON.stringify({ dag: { operator_details: details } }))
+  expect(result).toHaveProperty('plan.parameters')
+})

@@ -1,4 +1,4 @@
-import { isMapping, partsOfType, type JsonValue, type Reference } from '@celeriac/core'
+import { isMapping, lastValueAlgorithm, partsOfType, type JsonValue, type Reference } from '@celeriac/core'
 import { isPythonStep } from '../../steps/python-step.ts'
 import { parseTimeoutMs } from '../checks/operator-settings.ts'
 import type { DagShape } from '../read-shape.ts'
@@ -38,6 +38,7 @@ export function usesWorkflowSyntax(
     if (has('for_each') || (!has('algo_name') && !has('task') && workflowKinds.some(has))) return true
     if (value['trigger_rule'] === 'finally' || value['on_timeout'] === 'skip') return true
     if (yaml11Value(value['allow_failure'] ?? null, ['boolean']) === true) return true
+    if (value['algo_name'] === 'last_value' || value['algo_name'] === lastValueAlgorithm) return true
     if (!hasBraces) continue
     const { algo_name: algoName, params = null, args = null, kwargs = null, when = null } = value
     // The code of a Python step takes no references.
