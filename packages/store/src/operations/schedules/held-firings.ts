@@ -45,7 +45,7 @@ export const releaseFirings: Operation<'releaseFirings'> = (database, { schedule
     return true
   })
 
-/** Of the released firings, `cancel_previous` keeps the latest, and `skip` the oldest unless one is running. */
+/** `cancel_previous` keeps the latest released firing. `skip` keeps the oldest, or none if one is running. */
 async function applyOverlap(db: Queryable, schedule: ScheduleRecord): Promise<void> {
   if (schedule.overlap === 'allow' || schedule.overlap === 'queue') return
   const skips = schedule.overlap === 'skip'
