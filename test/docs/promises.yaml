@@ -1186,3 +1186,13 @@ elsewhere:
   - says: [Workers miss no due time of a declared schedule]
     tests:
       - test/install/install.journey.ts > the tasks-only package fires every due time through kills and a deploy, and reports failures and the backlog
+  - says: [A follower waits until its sources cover its interval]
+    tests:
+      - test/schedules/followers.e2e.ts
+  - says: [An older interval never overwrites a newer one unnoticed]
+    tests:
+      - test/schedules/ledger.e2e.ts > after edits and repairs, each table is as if the runs had been in order, or a warning names the days
+  - says: [Verdicts name planted faults and rarely flag sound results]
+    tests:
+      - packages/core/test/verdict-rates.test.ts
+      - packages/operators/tests/test_verdicts.py
