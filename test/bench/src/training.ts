@@ -101,6 +101,7 @@ async function measureRound(file: string, rows: number): Promise<Readonly<Record
     ...(peers && {
       cpu_by_pandas: own.cpu_s / peers.pandas.cpu_s,
       wall_by_pandas: own.wall_s / peers.pandas.wall_s,
+      second_wall_by_pandas: own.second_training.wall_s / peers.pandas.wall_s,
       upload_cpu_by_duckdb: own.upload.cpu_s / peers.duckdb.cpu_s,
     }),
     artifacts_by_file: own.artifacts_mib / fileMib,
