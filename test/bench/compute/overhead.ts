@@ -14,9 +14,10 @@ import { parseArgs } from 'node:util'
 import { sparkEnvironment } from '../../compute/spark-cluster.ts'
 import { finalStates } from '../../support/api-client.ts'
 import { Platform } from '../../support/platform.ts'
-import { median, rounded } from './figures.ts'
+import { rounded } from './figures.ts'
 import { measurePipeline, SIDES } from './pipeline.ts'
 import { cases, pipelineCases, QUERY, secondsOf, type Subject, type Work } from './subjects.ts'
+import { median } from '../src/tasks/report.ts'
 
 const OPERATORS: Readonly<Record<Work, object>> = {
   empty: { algo_name: 'algo_local_pass_through', executor: 'dc' },

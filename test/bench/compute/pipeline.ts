@@ -7,8 +7,9 @@ import type { Platform } from '../../support/platform.ts'
 import { root } from '../../support/processes.ts'
 import { until } from '../../support/until.ts'
 import { CpuMeter } from './cpu-meter.ts'
-import { median, rounded } from './figures.ts'
+import { rounded } from './figures.ts'
 import type { SparkSubject } from './subjects.ts'
+import { median } from '../src/tasks/report.ts'
 
 export const SIDES = ['celeriac', 'script'] as const
 export type Side = (typeof SIDES)[number]

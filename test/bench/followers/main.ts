@@ -8,6 +8,7 @@ import type { Store } from '@celeriac/core'
 import { cpus } from 'node:os'
 import { parseArgs } from 'node:util'
 import { BeatHarness, passUntilIdle } from '../../../packages/workflows/test/beat/beat-harness.ts'
+import { median } from '../src/tasks/report.ts'
 
 const { values } = parseArgs({
   options: { hours: { type: 'string', default: '8760' }, passes: { type: 'string', default: '500' } },
@@ -73,7 +74,7 @@ try {
     calls_per_pass: sums.calls / passes,
     sleep_ms: sums.sleepMs / passes,
     cpu_ms_per_pass: sums.cpuMs / passes,
-    median_ms_per_pass: sums.wallMs.toSorted((a, b) => a - b)[passes >> 1],
+    median_ms_per_pass: median(sums.wallMs),
     wake_cpu_ms: wakeCpuMs,
   }))
   const [left] = await harnesses[1].database.sql(

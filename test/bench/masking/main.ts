@@ -20,6 +20,7 @@ import { readConnection } from '../../../apps/worker/src/connections/connection-
 import { withMasking } from '../../../apps/worker/src/connections/with-masking.ts'
 import { pythonCommand } from '../../../apps/worker/src/python-command.ts'
 import { exponentOf } from '../src/exponent.ts'
+import { median } from '../src/tasks/report.ts'
 
 const { values } = parseArgs({
   options: { megabytes: { type: 'string', default: '50,500' }, rounds: { type: 'string', default: '3' } },
@@ -91,8 +92,7 @@ async function measureCpuS(subject: keyof typeof executors, megabytes: number): 
   }
 }
 
-const median = (samples: readonly number[]): number =>
-  Number(samples.toSorted((a, b) => a - b)[Math.floor(samples.length / 2)]?.toFixed(2))
+const roundMedian = (samples: readonly number[]): number => Number(median(samples).toFixed(2))
 
 try {
   for (const subject of ['plain', 'masked'] as const) {
@@ -108,9 +108,9 @@ try {
         masked: await measureCpuS('masked', megabytes),
       })
     const figures = {
-      plain_cpu_s: median(samples.map(({ plain }) => plain)),
-      masked_cpu_s: median(samples.map(({ masked }) => masked)),
-      ratio: median(samples.map(({ plain, masked }) => masked / plain)),
+      plain_cpu_s: roundMedian(samples.map(({ plain }) => plain)),
+      masked_cpu_s: roundMedian(samples.map(({ masked }) => masked)),
+      ratio: roundMedian(samples.map(({ plain, masked }) => masked / plain)),
     }
     points.push({ size: megabytes, cost: figures.masked_cpu_s })
     console.log(JSON.stringify({ bench: 'masking', megabytes, rounds, ...figures, load: loadavg()[0] }))

@@ -15,6 +15,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { measureFiles } from './apply-files.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
+import { median } from './tasks/report.ts'
 
 const { values } = parseArgs({
   options: {
@@ -25,8 +26,6 @@ const { values } = parseArgs({
   },
 })
 const command = join(import.meta.dirname, '../../../apps/cli/bin/celeriac.mjs')
-const median = (numbers: readonly number[]): number =>
-  numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? NaN
 
 function writeFolder(folder: string, prefix: string, count: number): string[] {
   mkdirSync(folder)

@@ -19,6 +19,7 @@ import { gridDocument } from './console/grid-document.ts'
 import { benchTables } from './console/tables.ts'
 import { benchTaskList } from './console/task-list.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
+import { median } from './tasks/report.ts'
 
 const { values } = parseArgs({
   options: {
@@ -111,8 +112,8 @@ async function measure(browser: Browser, { url, post }: Standalone, operators: n
 
 function report(operators: number, measured: readonly Figures[]): void {
   const medians = (Object.keys(bars) as (keyof Figures)[]).map((name) => {
-    const sorted = measured.map((figures) => figures[name]).toSorted((a, b) => a - b)
-    return [name, Number(sorted[sorted.length >> 1]?.toFixed(1))] as const
+    const samples = measured.map((figures) => figures[name])
+    return [name, Number(median(samples).toFixed(1))] as const
   })
   console.log(
     JSON.stringify({ bench: 'console', operators, ...Object.fromEntries(medians), load: loadavg()[0] }),

@@ -18,6 +18,7 @@ import { runBarePattern } from './bare-pattern.ts'
 import { planOf, startEngineUnderTest, type EngineUnderTest } from './engine-under-test.ts'
 import { forkWorker, type StopWorker } from './fork-worker.ts'
 import { layeredDocument } from './layered-document.ts'
+import { median } from './tasks/report.ts'
 
 const { values } = parseArgs({
   options: { scale: { type: 'string', default: '1' }, rounds: { type: 'string', default: '3' } },
@@ -32,8 +33,6 @@ const print = (name: string, result: Record<string, unknown>): void =>
   console.log(
     JSON.stringify({ bench: `engine/${name}`, at: new Date().toISOString(), ...machine, scale, ...result }),
   )
-const median = (numbers: readonly number[]): number =>
-  numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? NaN
 const round = (value: number, digits = 0): number => Number(value.toFixed(digits))
 
 const startWorker = (program: string, prefix: string): Promise<StopWorker> =>

@@ -16,6 +16,7 @@ import { parseArgs } from 'node:util'
 import { z } from 'zod'
 import { withStandalone, type Standalone } from './standalone.ts'
 import { peaksMib } from './training/tree-usage.ts'
+import { median } from './tasks/report.ts'
 
 const { values } = parseArgs({
   options: { rows: { type: 'string', default: '5000000' }, rounds: { type: 'string', default: '3' } },
@@ -93,13 +94,11 @@ function checkAndEmpty(table: string, expected: string): void {
   psql(url, `TRUNCATE ${table}`, 'CHECKPOINT')
 }
 
-function median(all: readonly number[]): number {
-  return Number(all.toSorted((a, b) => a - b)[Math.floor(all.length / 2)]?.toFixed(2))
-}
+const roundMedian = (samples: readonly number[]): number => Number(median(samples).toFixed(2))
 
 const summarize = (all: readonly Figures[]): Figures => ({
-  read_s: median(all.map((each) => each.read_s)),
-  write_s: median(all.map((each) => each.write_s)),
+  read_s: roundMedian(all.map((each) => each.read_s)),
+  write_s: roundMedian(all.map((each) => each.write_s)),
   peak_mib: Math.max(...all.map((each) => each.peak_mib)),
 })
 
@@ -127,8 +126,8 @@ try {
       rows,
       ...summarize(turns.map(({ ours }) => ours)),
       peer: summarize(turns.map(({ peer }) => peer)),
-      read_ratio: median(turns.map(({ ours, peer }) => ours.read_s / peer.read_s)),
-      write_ratio: median(turns.map(({ ours, peer }) => ours.write_s / peer.write_s)),
+      read_ratio: roundMedian(turns.map(({ ours, peer }) => ours.read_s / peer.read_s)),
+      write_ratio: roundMedian(turns.map(({ ours, peer }) => ours.write_s / peer.write_s)),
       load: loadavg()[0],
     }),
   )

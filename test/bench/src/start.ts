@@ -22,6 +22,7 @@ import { z } from 'zod'
 import { measureFirstModel } from './start/first-model.ts'
 import { commandOf, withPlatform, type Installation, type StartedPlatform } from './start/platform.ts'
 import { measureWorkers, writeProject } from './start/task-workers.ts'
+import { median } from './tasks/report.ts'
 
 const { values } = parseArgs({
   options: {
@@ -42,9 +43,6 @@ interface Side extends Installation {
   readonly project: string
   readonly samples: Record<string, number[]>
 }
-
-const median = (samples: readonly number[]): number =>
-  Number(samples.toSorted((a, b) => a - b)[Math.floor(samples.length / 2)]?.toFixed(2))
 
 function record({ samples }: Side, figures: Readonly<Record<string, number>>): void {
   for (const [name, value] of Object.entries(figures)) (samples[name] ??= []).push(value)
@@ -111,7 +109,9 @@ async function recordPlatform(sides: readonly Side[]): Promise<void> {
 }
 
 function print(subject: string, samples: Side['samples']): void {
-  const figures = Object.fromEntries(Object.entries(samples).map(([name, each]) => [name, median(each)]))
+  const figures = Object.fromEntries(
+    Object.entries(samples).map(([name, each]) => [name, Number(median(each).toFixed(2))]),
+  )
   console.log(JSON.stringify({ bench: 'start', subject, ...figures, load: loadavg()[0] }))
 }
 

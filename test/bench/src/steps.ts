@@ -16,6 +16,7 @@ import { parseArgs } from 'node:util'
 import { z } from 'zod'
 import { prepareFiveSteps } from './five-steps.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
+import { median } from './tasks/report.ts'
 
 const { values } = parseArgs({
   options: {
@@ -50,9 +51,6 @@ const runSchema = z.object({
   finished_at: z.string().nullable(),
   operators: z.array(z.object({ id: z.string(), finished_at: z.string().nullable(), error: z.unknown() })),
 })
-
-const median = (samples: readonly number[]): number =>
-  Number(samples.toSorted((a, b) => a - b)[Math.floor(samples.length / 2)]?.toFixed(1))
 
 /** Milliseconds per operator of the chain, from the end of the read to the end of the run. */
 async function timeChain({ get, post }: Standalone, operator: object): Promise<number> {
@@ -108,7 +106,9 @@ async function measure(platform: Standalone, directory: string): Promise<Record<
     const figures = await measureRound()
     if (round > 0) for (const [name, ms] of Object.entries(figures)) (samples[name] ??= []).push(ms)
   }
-  return Object.fromEntries(Object.entries(samples).map(([name, each]) => [name, median(each)]))
+  return Object.fromEntries(
+    Object.entries(samples).map(([name, each]) => [name, Number(median(each).toFixed(1))]),
+  )
 }
 
 const directory = mkdtempSync(join(tmpdir(), 'celeriac-bench-'))

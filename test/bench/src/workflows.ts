@@ -20,6 +20,7 @@ import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { planOf, startEngineUnderTest, type EngineUnderTest } from './engine-under-test.ts'
 import { forkWorker } from './fork-worker.ts'
+import { median } from './tasks/report.ts'
 
 const { values } = parseArgs({
   options: {
@@ -39,8 +40,6 @@ const print = (name: string, result: Record<string, unknown>): void =>
     JSON.stringify({ bench: `workflows/${name}`, at: new Date().toISOString(), ...machine, ...result }),
   )
 const isChosen = (name: string): boolean => (values.only ?? name) === name
-const median = (numbers: readonly number[]): number =>
-  numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? NaN
 const round = (value: number, digits = 0): number => Number(value.toFixed(digits))
 
 const planWith = (change: Partial<PlanOperator>): DagPlan => ({

@@ -3,6 +3,7 @@ import { loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser } from 'playwright-core'
 import type { Standalone } from '../standalone.ts'
+import { median } from '../tasks/report.ts'
 
 export interface GridSize {
   readonly operators: number
@@ -69,12 +70,12 @@ export async function benchDagGrid(
     await fill(platform, name, size)
     const measured: Awaited<ReturnType<typeof measure>>[] = []
     while (measured.length < rounds) measured.push(await measure(browser, platform, name))
-    const median = (key: keyof (typeof measured)[number]): number =>
-      Math.round(measured.map((each) => each[key]).toSorted((a, b) => a - b)[rounds >> 1] ?? Number.NaN)
+    const medianOf = (key: keyof (typeof measured)[number]): number =>
+      Math.round(median(measured.map((each) => each[key])))
     const figures = {
-      open_ms: median('openMs'),
-      main_thread_ms: median('mainThreadMs'),
-      loaded_runs: median('loadedRuns'),
+      open_ms: medianOf('openMs'),
+      main_thread_ms: medianOf('mainThreadMs'),
+      loaded_runs: medianOf('loadedRuns'),
     }
     console.log(JSON.stringify({ bench: 'console-grid', ...size, ...figures, load: loadavg()[0] }))
     const verdict = figures.open_ms <= barMs ? 'held' : 'MISSED'

@@ -13,6 +13,7 @@ import { promisify } from 'node:util'
 import { Celeriac } from '../predict/celeriac.ts'
 import type { HttpTarget } from '../predict/http-load.ts'
 import { peaksMib } from '../training/tree-usage.ts'
+import { median } from '../tasks/report.ts'
 
 const python = process.env['CELERIAC_PYTHON'] ?? 'python3'
 const peer = join(import.meta.dirname, '../../python/tables_peer.py')
@@ -21,8 +22,6 @@ const sort = `sort=${encodeURIComponent('[{"column":"amount","descending":true}]
 
 const timePeer = async (...words: readonly string[]): Promise<number> =>
   Number((await promisify(execFile)(python, [peer, ...words])).stdout)
-const median = (all: readonly number[]): number =>
-  Math.round(all.toSorted((a, b) => a - b)[all.length >> 1] ?? 0)
 
 /** Milliseconds until the last byte has arrived. */
 async function timeRequest({ url, headers }: HttpTarget): Promise<number> {
@@ -76,7 +75,7 @@ async function measure(celeriac: Celeriac, folder: string, rows: number, rounds:
       // Otherwise the next round would get the finished file.
       for (const each of [csv, exports]) await rm(each, { recursive: true, force: true })
     }
-    const [ms, peerMs] = [median(ours), median(theirs)]
+    const [ms, peerMs] = [Math.round(median(ours)), Math.round(median(theirs))]
     report(rows, `${name}_ratio`, Number((ms / peerMs).toFixed(2)), bars.ratio, { ms, duckdb_ms: peerMs })
   }
   report(

@@ -5,6 +5,7 @@ import { loadavg } from 'node:os'
 import pg from 'pg'
 import type { Browser } from 'playwright-core'
 import { withStandalone, type Standalone } from '../standalone.ts'
+import { median } from '../tasks/report.ts'
 
 const serverUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres'
 const barMs = 1_000
@@ -93,8 +94,8 @@ export async function benchTaskList(browser: Browser, rounds: number, calls = 1_
     await admin.end()
   }
   const medians = Object.keys(measured[0] ?? {}).map((name) => {
-    const sorted = measured.map((figures) => figures[name] ?? Number.NaN).toSorted((a, b) => a - b)
-    return [name, Math.round(sorted[rounds >> 1] ?? Number.NaN)] as const
+    const samples = measured.map((figures) => figures[name] ?? Number.NaN)
+    return [name, Math.round(median(samples))] as const
   })
   console.log(
     JSON.stringify({ bench: 'console-tasks', calls, ...Object.fromEntries(medians), load: loadavg()[0] }),
