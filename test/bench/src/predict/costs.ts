@@ -4,7 +4,7 @@ import { globalAgent } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PeerProcess } from '../tasks/peer-process.ts'
-import { quantile } from '../tasks/report.ts'
+import { median } from '../tasks/report.ts'
 import { Celeriac, freePort, untilReady, type CeleriacOptions } from './celeriac.ts'
 import { withCpuTime } from './cpu-time.ts'
 import { loadFor, send, type HttpTarget } from './http-load.ts'
@@ -96,11 +96,11 @@ async function compareLoads(
     const costs = other?.rates.map((rate, index) => round(100 * (1 - (rates[index] ?? NaN) / rate)))
     return {
       subject,
-      per_second: round(quantile(rates, 0.5)),
-      scheduler_cpu_us: round(quantile(cpu, 0.5)),
+      per_second: round(median(rates)),
+      scheduler_cpu_us: round(median(cpu)),
       failed,
       against: other?.subject,
-      cost_percent: costs && quantile(costs, 0.5),
+      cost_percent: costs && median(costs),
       rounds: costs,
     }
   })
