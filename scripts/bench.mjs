@@ -18,6 +18,7 @@ const programs = [
   'fairness',
   'fleet',
   'followers',
+  'headline',
   'tasks',
   'predict',
   'overload',
@@ -63,7 +64,7 @@ const isEmbedded = ['apply', 'training', 'start', 'steps', 'masking', 'fleet'].i
 const services = name === 'start' ? await ensureRedis() : isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
-  ['chain', 'engine', 'followers', 'growth', 'sql', 'workflows'].includes(name) || isEmbedded
+  ['chain', 'engine', 'followers', 'growth', 'headline', 'sql', 'workflows'].includes(name) || isEmbedded
     ? null
     : openVhost(services.TEST_AMQP_URL, 'bench')
 const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null
@@ -138,9 +139,10 @@ function prepareLoad() {
 function prepareChainPeers() {
   if (args.includes('--no-peers')) return {}
   const requirements = join(root, 'test', 'bench', 'python', 'chain-requirements.txt')
+  const needsTemporal = !args.includes('--only') || args.some((arg) => arg.includes('temporal'))
   return {
     BENCH_PEER_PYTHON: ensureSideEnvironment('bench-chain', [requirements]),
-    BENCH_TEMPORAL: join(ensureCondaPackages('temporal'), 'temporal'),
+    ...(needsTemporal && { BENCH_TEMPORAL: join(ensureCondaPackages('temporal'), 'temporal') }),
   }
 }
 

@@ -22,6 +22,14 @@ test('every ratio is the quotient of the two figures beside it', () => {
   expect(comparisons.filter(({ ours, theirs, ratio }) => (ours / theirs).toFixed(2) !== ratio)).toEqual([])
 })
 
+const readHeadline = (page: string) =>
+  /<!-- headline -->.*<!-- \/headline -->/s.exec(readFileSync(join(root, page), 'utf8'))?.[0]
+
+test('the README and the benchmarks show the same headline table', () => {
+  expect(readHeadline('README.md')).toContain('| Ratio |')
+  expect(readHeadline('README.md')).toBe(readHeadline('docs/benchmarks.md'))
+})
+
 test("the README's figures are those of the benchmarks", () => {
   const repeated = readComparisons('README.md')
   expect(repeated).not.toEqual([])

@@ -13,6 +13,7 @@
  *
  *   --steps 40
  *   --rounds 9      after one that warms up
+ *   --only NAME,…   peers: dbos_10ms, dbos_1ms, dbos_woken, dbos_1s, temporal
  *   --no-peers      measures only Celeriac
  */
 import { createLogger } from '@celeriac/runtime'
@@ -28,28 +29,32 @@ import pg from 'pg'
 import { z } from 'zod'
 import { planOf, startEngineUnderTest } from './engine-under-test.ts'
 import { forkWorker } from './fork-worker.ts'
+import { namesIn } from './names-in.ts'
 import { PeerProcess } from './tasks/peer-process.ts'
 import { median } from './tasks/report.ts'
 
+const peerNames = ['dbos_10ms', 'dbos_1ms', 'dbos_woken', 'dbos_1s', 'temporal'] as const
 const { values } = parseArgs({
   options: {
     steps: { type: 'string', default: '40' },
     rounds: { type: 'string', default: '9' },
+    only: { type: 'string', default: peerNames.join(',') },
     'no-peers': { type: 'boolean', default: false },
   },
 })
+const wantedPeers = values['no-peers'] ? [] : namesIn(values.only, peerNames, '--only')
 const steps = z.coerce.number().int().min(1).parse(values.steps)
 const rounds = z.coerce.number().int().min(1).parse(values.rounds)
 const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
 const databaseUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres'
 const pythonFolder = join(import.meta.dirname, '../python')
 
-const dbosSettings = [
-  { polling_s: 0.01, wakes_queue: false, steps, rounds },
-  { polling_s: 0.001, wakes_queue: false, steps, rounds },
-  { polling_s: 0.001, wakes_queue: true, steps, rounds },
-  { polling_s: 1, wakes_queue: false, steps: Math.min(steps, 3), rounds: 1 },
-]
+const dbosSettings = {
+  dbos_10ms: { polling_s: 0.01, wakes_queue: false, steps, rounds },
+  dbos_1ms: { polling_s: 0.001, wakes_queue: false, steps, rounds },
+  dbos_woken: { polling_s: 0.001, wakes_queue: true, steps, rounds },
+  dbos_1s: { polling_s: 1, wakes_queue: false, steps: Math.min(steps, 3), rounds: 1 },
+}
 
 interface Subject {
   readonly name: string
@@ -118,10 +123,12 @@ async function createDatabase(): Promise<string> {
 
 async function startPeers(): Promise<Subject[]> {
   const peers: Subject[] = []
-  for (const each of dbosSettings) {
+  for (const name of wantedPeers.filter((each) => each !== 'temporal')) {
+    const each = dbosSettings[name]
     const args = [await createDatabase(), join(directory, 'dbos.log'), String(each.polling_s)]
     peers.push(startPeer('dbos', each, each.wakes_queue ? [...args, 'wake'] : args))
   }
+  if (!wantedPeers.includes('temporal')) return peers
   const temporal = z.string().parse(process.env['BENCH_TEMPORAL'])
   return [...peers, startPeer('temporal', { steps, rounds }, [temporal, directory])]
 }
@@ -148,7 +155,7 @@ async function requireLogs(expected: number): Promise<void> {
 try {
   const [own, builtin] = await startCeleriac()
   // Celeriac goes last, so that no peer is still starting during its warm-up.
-  const taken = await takeTurns([...(values['no-peers'] ? [] : await startPeers()), builtin, own])
+  const taken = await takeTurns([...(await startPeers()), builtin, own])
   await requireLogs(2 * steps * (1 + rounds))
   const ownStepS = (taken.get(own) ?? []).map((seconds) => seconds / steps)
   for (const [{ name, settings }, seconds] of taken) {

@@ -1,11 +1,15 @@
 /**
- * The engine benchmark: `npm run bench engine [-- --scale 0.1]`. One JSON line per measurement.
+ * The engine benchmark: `npm run bench engine [-- options]`. One JSON line per measurement.
  *
  * - wide: 100 runs of 100 no-op operators on RabbitMQ and PostgreSQL, engine and worker in a process each, beside the bare
  *   message-and-commit pattern in the same arrangement, measured in turns;
  * - python_chain: 40 trivial Python operators, one after the other, from submit to finished;
  * - large_dag: a document of 5,000 operators: validate and submit, and the memory of the process;
  * - takeover is not here: see test/chaos.
+ *
+ *   --scale 1       multiplies the sizes
+ *   --rounds 3
+ *   --only wide,…   measurements
  */
 import { parseDagDocument } from '@celeriac/dag'
 import { builtinAlgorithmsDir, loadAlgorithms, newId } from '@celeriac/runtime'
@@ -18,11 +22,18 @@ import { runBarePattern } from './bare-pattern.ts'
 import { planOf, startEngineUnderTest, type EngineUnderTest } from './engine-under-test.ts'
 import { forkWorker, type StopWorker } from './fork-worker.ts'
 import { layeredDocument } from './layered-document.ts'
+import { namesIn } from './names-in.ts'
 import { median } from './tasks/report.ts'
 
+const partNames = ['wide', 'python_chain', 'large_dag'] as const
 const { values } = parseArgs({
-  options: { scale: { type: 'string', default: '1' }, rounds: { type: 'string', default: '3' } },
+  options: {
+    scale: { type: 'string', default: '1' },
+    rounds: { type: 'string', default: '3' },
+    only: { type: 'string', default: partNames.join(',') },
+  },
 })
+const parts = namesIn(values.only, partNames, '--only')
 const scale = Number(values.scale)
 const rounds = Number(values.rounds)
 const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
@@ -47,6 +58,7 @@ async function measureWide(subject: EngineUnderTest): Promise<void> {
   const engine: number[] = []
   const bare: number[] = []
   for (let index = 0; index < rounds; index++) {
+    console.error(`round ${index + 1} of ${rounds}`)
     engine.push(tasks / (await subject.runAll(plan, runs)))
     bare.push(await runBarePattern({ amqpUrl, databaseUrl, tasks }))
   }
@@ -57,6 +69,7 @@ async function measureWide(subject: EngineUnderTest): Promise<void> {
     bare_per_s: round(median(bare)),
     ratio: round(median(engine) / median(bare), 3),
     rounds: engine.map((each) => round(each)),
+    bare_rounds: bare.map((each) => round(each)),
   })
 }
 
@@ -118,9 +131,9 @@ const subject = await startEngineUnderTest({
   artifactUrl: pathToFileURL(directory).href,
 })
 try {
-  await measureWide(subject)
-  await measureChain(subject)
-  await measureLargeDag(subject)
+  if (parts.includes('wide')) await measureWide(subject)
+  if (parts.includes('python_chain')) await measureChain(subject)
+  if (parts.includes('large_dag')) await measureLargeDag(subject)
 } finally {
   await subject.close()
   await rm(directory, { recursive: true, force: true })

@@ -277,6 +277,8 @@ async function runRounds(subjects: readonly Subject[]): Promise<readonly string[
       cpu_us: cpuOf(each),
       celeriac_ratio: Number(ratioOf(measured, each, 'perSecond').toFixed(3)),
       rounds: each.turns.map((turn) => Math.round(turn.perSecond)),
+      p50_rounds: each.turns.map((turn) => Number(turn.p50.toFixed(3))),
+      p99_rounds: each.turns.map((turn) => Number(turn.p99.toFixed(3))),
     }),
   )
 }

@@ -5,7 +5,7 @@
  *
  *   --steps 40    in a chain
  *   --rounds 5    after one that builds the environment and is not counted
- *   --rows N      measures a pipeline of five steps over N rows instead, beside one script
+ *   --rows N      measures a pipeline of five steps over N rows instead, beside one script, and also prints each round
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -104,7 +104,9 @@ async function measure(platform: Standalone, directory: string): Promise<Record<
   for (let round = 0; round <= rounds; round += 1) {
     console.error(round === 0 ? 'warming up' : `round ${round}`)
     const figures = await measureRound()
-    if (round > 0) for (const [name, ms] of Object.entries(figures)) (samples[name] ??= []).push(ms)
+    if (round === 0) continue
+    if (rows !== undefined) console.log(JSON.stringify({ bench: 'steps/round', rows, round, ...figures }))
+    for (const [name, ms] of Object.entries(figures)) (samples[name] ??= []).push(ms)
   }
   return Object.fromEntries(
     Object.entries(samples).map(([name, each]) => [name, Number(median(each).toFixed(1))]),
