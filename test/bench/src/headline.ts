@@ -46,6 +46,7 @@ function describeRun(): string {
   const day = new Date().toISOString().slice(0, 10)
   const processor = cpus()[0]?.model.replaceAll(/\((R|TM)\)| Processor| CPU/g, '') ?? 'unknown processor'
   return [
+    ...(values.quick ? ['This is a quick run, far smaller than the rows say.'] : []),
     `Measured on ${day} on one machine: ${availableParallelism()} cores, ${processor}, Node.js ${process.versions.node}.`,
     "Figures are medians of the rounds. The ratio is Celeriac's figure divided by the peer's, and the spread is its range over the rounds.",
   ].join('\n')
