@@ -1,4 +1,6 @@
+import { callHeader, stepFailedName, stepSucceededName, writeIdentity } from '@celeriac/celery'
 import * as contracts from '../../src/index.ts'
+import { writeCommands } from './full-commands.ts'
 import { golden } from './golden-messages.ts'
 import { asGolden, attempt, runner, written } from './written-messages.ts'
 
@@ -68,25 +70,13 @@ const event = (name, fields = {}) => ({
 const succeed = (result) => contracts.encodeOutcome('a1', 'q', runner, { status: 'succeeded', result })
 const announce = (fields) =>
   contracts.encodeWorkerEvent('celeryev', { hostname: runner.worker, ...fields }, runner.startedAt)
-const command = (name, method, request, reply) => ({
-  [`${name} request`]: {
-    ...contracts.encodeHeartbeatRequest('celery.pidbox'),
-    body: contracts.encodeJson({
-      method,
-      arguments: request,
-      destination: [runner.worker],
-      ticket: 't1',
-      reply_to: { exchange: 'reply.celery.pidbox', routing_key: 'q' },
-    }),
-  },
-  [`${name} reply`]: contracts.encodeControlReply(
-    { exchange: 'reply.celery.pidbox', routingKey: 'q' },
-    't1',
-    runner.worker,
-    reply,
-  ),
-})
 const revokedCall = golden('revoked-call')['task failed']
+const answerStep = (name, args, kwargs = {}) => ({
+  ...revokedCall,
+  headers: { ...(revokedCall.headers as object), task: name, id: 'c2' },
+  body: [args, { answer: 'a1', keep_ms: 60_000, ...kwargs }, revokedCall.body[2]],
+})
+const poolReport = golden('scheduling')['pool report'].body
 const labelledDay = { version: 1, day: '2027-01-01', predictions: 3, labels: 2, loss: 'mae', error: 1.5 }
 
 /** Every kind of message with its optional fields. `npm run golden` records them for a release. */
@@ -102,6 +92,20 @@ export const writtenInFull = {
   'sensitive task failed': {
     ...revokedCall,
     headers: { ...(revokedCall.headers as object), argsrepr: '(...)' },
+  },
+  'step succeeded': answerStep(stepSucceededName, [42]),
+  'step failed': answerStep(stepFailedName, ['c1'], {
+    exception: { exc_type: 'Error', exc_message: ['no'], exc_module: null },
+    traceback: 'Traceback',
+  }),
+  'stamped call': {
+    ...revokedCall,
+    headers: {
+      ...(revokedCall.headers as object),
+      task: 'tasks.add',
+      id: 'c1',
+      [callHeader]: writeIdentity(runner.startedAt, 'salt', 'c1', true),
+    },
   },
   'sensitive result': { ...written.succeeded, body: { ...written.succeeded.body, sensitive: true } },
   ...asGolden({
@@ -119,6 +123,7 @@ export const writtenInFull = {
     ...event('operator.decide', { ...decision, approved: true, comment: 'fine' }),
     ...event('operator.skip', { ...decision, queued: true }),
     'operator task': task,
+    'retried task': { ...task, headers: { ...task.headers, [contracts.avoidHeader]: [runner.worker] } },
     'operator task with forms': contracts.encodeTaskMessage(
       contracts.operatorTaskMessage(
         {
@@ -195,7 +200,10 @@ export const writtenInFull = {
     }),
     'worker offline': announce({ type: 'worker-offline' }),
     'heartbeat request': contracts.encodeHeartbeatRequest('celery.pidbox'),
-    'pool report': contracts.encodePoolReport('celeriac.live', golden('scheduling')['pool report'].body),
+    'pool report': contracts.encodePoolReport('celeriac.live', {
+      ...poolReport,
+      demands: poolReport.demands.map((demand) => ({ ...demand, team: 'risk' })),
+    }),
     'task history': contracts.encodeHistoryBatch('celeriac.history', {
       ...golden('task-history').batch.body,
       records: golden('task-history').batch.body.records.map((record) => ({
@@ -271,125 +279,29 @@ export const writtenInFull = {
     'model changed': contracts.encodeModelChanged('celeriac.models', model),
     'models wanted': contracts.encodeModelsWanted('celeriac.models', 'q'),
     'models routed': contracts.encodeModelsRouted('q', [model]),
-    // Releases up to 0.4.0 lack these two.
-    ...('encodeVersionQuery' in contracts && {
-      'version query': contracts.encodeVersionQuery(
-        'celeriac.models',
-        { replyTo: 'q', correlationId: 'c' },
-        { uri: 'file:///m/1', load: true, if_serving: 'm', log: true },
-      ),
-      'version report': contracts.encodeVersionReport(
-        { replyTo: 'q', correlationId: 'c' },
-        {
-          worker: 'w1',
-          id: 'a',
-          is_serving: true,
-          is_starting: false,
-          state: 'failed',
-          error: 'no',
-          lines: [{ at: 1, stream: 'stdout', text: 'hello' }],
-        },
-      ),
-    }),
+    'version query': contracts.encodeVersionQuery(
+      'celeriac.models',
+      { replyTo: 'q', correlationId: 'c' },
+      { uri: 'file:///m/1', load: true, if_serving: 'm', log: true },
+    ),
+    'version report': contracts.encodeVersionReport(
+      { replyTo: 'q', correlationId: 'c' },
+      {
+        worker: 'w1',
+        id: 'a',
+        is_serving: true,
+        is_starting: false,
+        state: 'failed',
+        error: 'no',
+        lines: [{ at: 1, stream: 'stdout', text: 'hello' }],
+      },
+    ),
     'predict call': contracts.encodePredictCall(prediction, 'celeriac.predict'),
     'explain call': contracts.encodePredictCall({ ...prediction, explain: true }, 'celeriac.predict'),
     'predict answer': succeed({
       predictions: [{ prediction: 'big' }],
       timing: { queue_ms: 1, compute_ms: 2 },
     }),
-    ...command(
-      'materialize',
-      contracts.materializeCommand,
-      { uri: 'file:///t', artifact_root: 'file:///', wait_s: 5 },
-      { state: 'failed', code: 'TASK_FAILED', message: 'no' },
-    ),
-    ...command(
-      'table query',
-      contracts.tableQueryCommand,
-      {
-        source: { uri: 'file:///t', dataset: { uri: 'file:///d', format: 'csv' } },
-        query: { kind: 'rows', offset: 0, limit: 1, sort: [{ column: 'a' }] },
-        artifact_root: 'file:///',
-        wait_s: 5,
-      },
-      { state: 'done', answer: '{}' },
-    ),
-    ...command(
-      'table export',
-      contracts.tableQueryCommand,
-      {
-        source: { uri: 'file:///t' },
-        query: { kind: 'export', format: 'xlsx', target: 'file:///e' },
-        artifact_root: 'file:///',
-        wait_s: 5,
-      },
-      { state: 'working' },
-    ),
-    ...command(
-      'table chart',
-      contracts.tableQueryCommand,
-      { source: { uri: 'file:///t' }, query: { kind: 'chart' }, artifact_root: 'file:///', wait_s: 5 },
-      { state: 'failed', code: 'TASK_FAILED', message: 'no' },
-    ),
-    ...command(
-      'connection check',
-      contracts.checkConnectionsCommand,
-      { names: ['shop'], teams: ['risk'], timeout_s: 5 },
-      [{ name: 'shop', ok: true, message: 'm' }],
-    ),
-    ...command('import check', contracts.checkImportsCommand, { names: ['a', 'b'] }, { names: ['b'] }),
-    ...command(
-      'preview',
-      contracts.previewCommand,
-      {
-        id: 'v1',
-        plan: { operators: [{ id: 'o' }] },
-        context,
-        datasets: attempt.datasets,
-        artifact_root: 'file:///',
-        rows: 10,
-        runs_code: true,
-        team: 'risk',
-        isolated: true,
-        timeout_s: 5,
-      },
-      {
-        operators: [
-          {
-            id: 'o',
-            skipped: 'doubtful',
-            failure: {
-              message: 'no',
-              is_real: false,
-              places: [
-                {
-                  path: ['columns', 0],
-                  is_key: true,
-                  message: 'm',
-                  word: 'b',
-                  occurrence: 1,
-                  position: { line: 1, column: 2 },
-                  suggestion: 'a',
-                },
-              ],
-            },
-            outputs: [
-              {
-                port: 0,
-                type: 'Table',
-                table: {
-                  columns: [{ name: 'a', type: 'string', nulls: 0, values: ['a'] }],
-                  is_exact: true,
-                  is_sample: true,
-                  may_lack_matches: true,
-                  row_count: 1,
-                  rows: [['x']],
-                },
-              },
-            ],
-          },
-        ],
-      },
-    ),
+    ...writeCommands(context),
   }),
 }

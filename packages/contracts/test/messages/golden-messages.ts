@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { callHeader, parseStamp } from '@celeriac/celery'
 import type { Delivery, JsonObject } from '@celeriac/core'
 import * as contracts from '../../src/index.ts'
 
@@ -68,7 +69,15 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'connection check reply': replyOf(contracts.connectionCheckReplySchema),
   'preview request': requestOf(contracts.previewRequestSchema),
   'preview reply': replyOf(contracts.previewReplySchema),
-  // No release has recorded these yet.
+  // These came after 85b453b2.
+  'retried task': ({ headers }) => headers[contracts.avoidHeader],
+  'stamped call': ({ headers }) => parseStamp(headers[callHeader], headers['id']),
+  'step succeeded': contracts.decodeTaskMessage,
+  'step failed': contracts.decodeTaskMessage,
+  'set aside request': contracts.decodeControlMessage,
+  'set aside reply': ({ body }) => contracts.decodeJson(body),
+  'worker pause request': contracts.decodeControlMessage,
+  'worker pause reply': ({ body }) => contracts.decodeJson(body),
   'listing task': decodeAttempt,
   'import check request': requestOf(contracts.importCheckSchema),
   'import check reply': replyOf(contracts.importCheckSchema),

@@ -26,6 +26,7 @@ test.each(full)('this version writes and reads every field that %s did', (commit
 test('the next release will record a message for every decoder and every event', () => {
   const events = engineMessageSchema.options.map(({ shape }) => shape.event.value)
   expect(new Set(Object.keys(writtenInFull))).toEqual(new Set([...Object.keys(decoders), ...events]))
+  expect(() => decodeAll(writtenInFull)).not.toThrow()
 })
 
 test('an event that is not known is refused, and so parked: neither lost nor guessed at', () => {
