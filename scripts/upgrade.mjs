@@ -1,5 +1,5 @@
 // `npm run test:upgrade -- --from <git ref>`: runs that version and this one side by side (test/upgrade/main.ts): runs start on
-// the old one, partitions go to and fro, everything ends on the new one. docs/operations/upgrade.md has the outcomes.
+// the old one, partitions go to and fro, everything ends on the new one.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'

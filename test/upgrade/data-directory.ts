@@ -8,7 +8,8 @@ import { leaveCatalog } from './catalog.ts'
 import { leaveOwnTraining } from './own-training.ts'
 import { logOldModel, recordPredictions, replayPredictions } from './predictions.ts'
 import { cacheOldData } from './scheduling.ts'
-import { hasTeams, hasWorkflows, Service, thisVersion, type Version } from './version.ts'
+import { leaveRecords } from './records.ts'
+import { hasEditions, hasTeams, hasWorkflows, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews } from './views.ts'
 import { leaveWaitingRun } from './waiting-run.ts'
 import { checkDefaultTeam } from './teams.ts'
@@ -83,6 +84,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(before.api, old) : null
     const finishTraining = hasTeams(old) ? await leaveOwnTraining(before.api) : null
     const recorded = hasTeams(old) ? await recordPredictions(before.api) : []
+    const checkRecords = hasEditions(old) ? await leaveRecords(before.api) : null
     const checkCatalog = hasTeams(old) ? await leaveCatalog(before.api) : null
     await running.stop()
     await rename(directory, moved)
@@ -94,6 +96,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
       JSON.parse(JSON.stringify(written).replaceAll(directory, moved)),
     )
     await (checkCatalog ? checkCatalog(api) : checkDefaultTeam(api, name))
+    await checkRecords?.(api)
     await finishTraining?.(api)
     await replayPredictions(api, recorded)
     if (hasTeams(old)) await logOldModel(api)

@@ -2,9 +2,10 @@ import { Celeriac } from '@celeriac/tasks'
 import { expect } from 'vitest'
 import type { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
+import { hasEditions, type Version } from './version.ts'
 
-/** A new scheduler lists the workers of both versions, and reaches each through its own queue. Only the new one obeys a pause. */
-export async function checkMixedFleet(api: ApiClient): Promise<void> {
+/** A new scheduler lists the workers of both versions, and reaches each through its own queue. Workers up to 0.4.0 ignore a pause. */
+export async function checkMixedFleet(api: ApiClient, old: Version): Promise<void> {
   const workers = await until(async () => {
     const { items, summary } = await api.json('GET', '/api/v1/workers?search=celeriac.local')
     expect(summary).toMatchObject({ workers: 2, paused: 0 })
@@ -14,12 +15,13 @@ export async function checkMixedFleet(api: ApiClient): Promise<void> {
     expect(await api.json('GET', `/api/v1/workers/${encodeURIComponent(name)}`)).toMatchObject({
       state: 'online',
     })
+  const paused = hasEditions(old) ? 2 : 1
   const host = JSON.stringify({ kind: 'host', name: workers[0].name.split('@')[1] })
   expect(await api.json('POST', '/api/v1/worker-pauses', host)).toMatchObject({
-    paused: 1,
-    unanswered: [expect.any(String)],
+    paused,
+    unanswered: hasEditions(old) ? [] : [expect.any(String)],
   })
-  expect(await api.json('POST', '/api/v1/worker-pauses/resume', host)).toMatchObject({ resumed: 1 })
+  expect(await api.json('POST', '/api/v1/worker-pauses/resume', host)).toMatchObject({ resumed: paused })
 }
 
 /** Stores a revocation that nobody broadcasts. The returned function waits until the workers of both versions know it. */

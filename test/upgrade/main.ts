@@ -27,6 +27,7 @@ import {
   registerSensitiveDag,
 } from './access.ts'
 import { openOldDirectory } from './data-directory.ts'
+import { leaveDurableCalls } from './durable-calls.ts'
 import { leaveEarlierRuns } from './earlier-runs.ts'
 import { checkMixedFleet, leaveUnsentRevocation } from './fleet.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
@@ -36,7 +37,16 @@ import { takeOverLimitedCalls } from './limited-calls.ts'
 import { mixTaskWorkers } from './mixed-calls.ts'
 import { leaveOwnTraining } from './own-training.ts'
 import { leaveAppendedRows } from './receipts.ts'
-import { command, hasTeams, hasWorkflows, oldVersion, Service, thisVersion, type Version } from './version.ts'
+import {
+  command,
+  hasEditions,
+  hasTeams,
+  hasWorkflows,
+  oldVersion,
+  Service,
+  thisVersion,
+  type Version,
+} from './version.ts'
 import { eagerViews, runWithoutViews } from './views.ts'
 import { leaveWaitingRun } from './waiting-run.ts'
 import { leaveTaskCall, takeOverWaitingTask } from './waiting-task.ts'
@@ -141,6 +151,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const checkPredictionToken = hasTeams(old) ? await leavePredictionToken(apiOf(oldScheduler)) : null
   const earlierRuns = hasTeams(old) ? await leaveEarlierRuns(apiOf(oldScheduler), sql) : null
   const checkSoundModel = hasTeams(old) ? await leaveSoundModel(apiOf(oldScheduler)) : null
+  const servers = { broker: amqpUrl, backend: databaseUrl.href, prefix: topology.prefix }
+  const finishDurableCalls = hasEditions(old) ? await leaveDurableCalls(old, servers, start) : null
   await submit(oldScheduler, 3)
   await makeSchedules(apiOf(oldScheduler))
 
@@ -185,7 +197,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const secondScheduler = await start(thisVersion, ['scheduler'])
   await untilOwned(secondScheduler, (owned) => owned === 4)
   await checkRevocation()
-  await checkMixedFleet(apiOf(secondScheduler))
+  await checkMixedFleet(apiOf(secondScheduler), old)
   log('workers of both versions are listed, answer, and have learned a revocation that they missed')
 
   log('the old scheduler is killed')
@@ -234,13 +246,21 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
     await takeOverLimitedCalls(old, env, start)
     log('a new worker has ended the limited calls that an old one left waiting')
   }
+  if (finishDurableCalls) {
+    const waiting = await sql('select from task_calls where waits_until > now()')
+    if (waiting.length !== 1) throw new Error('the history has lost the wait of the durable call')
+    await finishDurableCalls()
+    log('a new worker has ended the durable, failed and held calls that an old one left')
+  }
   if (hasTeams(old)) {
     await mixTaskWorkers(old, databaseUrl.href, start)
     log('callers and task workers of both versions have worked together, on both brokers')
   }
-  await apiOf(secondScheduler).json('PUT', '/api/v1/teams/vault', '{"private":true}')
-  await requireRefusal(old, env, 'while a team is private')
-  await apiOf(secondScheduler).json('DELETE', '/api/v1/teams/vault')
+  if (!hasEditions(old)) {
+    await apiOf(secondScheduler).json('PUT', '/api/v1/teams/vault', '{"private":true}')
+    await requireRefusal(old, env, 'while a team is private')
+    await apiOf(secondScheduler).json('DELETE', '/api/v1/teams/vault')
+  }
   await restartOld(old, env, start)
   await secondWorker.stop()
   await secondScheduler.stop()
@@ -330,6 +350,7 @@ try {
     historyQueue(topology),
     historyEventQueue(topology),
     parkedReadersQueue(topology),
+    { name: `${topology.prefix}left` },
   ])
     await channel.deleteQueue(queue.name)
   for (const exchange of [...topology.exchanges, ...exchanges]) await channel.deleteExchange(exchange.name)

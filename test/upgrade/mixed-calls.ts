@@ -2,7 +2,8 @@ import { pathToFileURL } from 'node:url'
 import { useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect } from 'vitest'
 import { until } from '../support/until.ts'
-import { placeModule, type Service, thisVersion, type Version } from './version.ts'
+import { leaveDurableCalls } from './durable-calls.ts'
+import { hasEditions, placeModule, type Service, thisVersion, type Version } from './version.ts'
 
 type Env = Readonly<Record<string, string>>
 type Start = (version: Version, args: readonly string[], env: Env) => Promise<Service>
@@ -18,7 +19,10 @@ export async function mixTaskWorkers(old: Version, databaseUrl: string, start: S
   const { prefix } = rabbit.topology
   try {
     await mixOn({ broker: rabbit.url, backend: databaseUrl, prefix }, old, start)
-    await mixOn({ broker: `${redis.url}?global_keyprefix=${redis.keyPrefix}`, prefix }, old, start)
+    const onRedis = { broker: `${redis.url}?global_keyprefix=${redis.keyPrefix}`, prefix }
+    const finishDurableCalls = hasEditions(old) ? await leaveDurableCalls(old, onRedis, start) : null
+    await finishDurableCalls?.()
+    await mixOn(onRedis, old, start)
   } finally {
     await rabbit.remove({ queues: [`${prefix}durable`, `${prefix}celeriac.copies.durable`], exchanges: [] })
     await Promise.all([rabbit.close(), redis.close()])

@@ -21,6 +21,10 @@ export const hasWorkflows = ({ folder }: Version): boolean =>
 export const hasTeams = ({ folder }: Version): boolean =>
   existsSync(join(folder, 'packages/store/migrations/0051_acknowledgements.sql'))
 
+/** Whether it has editions, durable calls, pauses of workers, private teams and verdicts, as releases after 0.4.0 do. */
+export const hasEditions = ({ folder }: Version): boolean =>
+  existsSync(join(folder, 'packages/store/migrations/0061_model_verdicts.sql'))
+
 /** Copies a module of tasks into the version's folder, where it imports that version. */
 export function placeModule({ folder }: Version, name: string): string {
   const file = join(folder, '.cache', name)
