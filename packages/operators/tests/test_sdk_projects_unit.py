@@ -7,6 +7,7 @@ import pytest
 import yaml
 
 from celeriac import CeleriacError, DagError, current_run, dag, send_task, wait
+from celeriac.sdk.editions import apply_edition
 from celeriac.sdk.folder.finding import Source, find_dag_sources
 from celeriac.sdk.folder.syntax import check_snippets
 
@@ -73,6 +74,17 @@ def test_the_edition_of_a_project_gives_the_document_that_names_it(tmp_path):
     (tmp_path / "celeriac.project.yaml").write_text("name: p\nedition: 2030")
     with pytest.raises(DagError, match=r"celeriac\.project\.yaml must be 2027, got 2030; a later edition"):
         dag(flow).compile()
+
+
+def test_edition_2027_is_fixed_so_a_further_default_needs_a_new_edition():
+    assert apply_edition({"edition": 2027}) == {
+        "edition": 2027,
+        "frames": "pandas",
+        "require_inputs": True,
+        "list_answers": True,
+        "rare_positive": True,
+        "tests_write": True,
+    }
 
 
 @pytest.mark.parametrize("edition", [2026, "2027", [2027], False])

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { editionDefaults } from '../../../src/index.ts'
 import { documentWith, parsed } from '../documents.ts'
 import { compile, faults } from '../workflow-documents.ts'
 
@@ -13,6 +14,18 @@ const operators = {
   dated: { task: 't', args: ['${{ run.due_date }}', '$${{ run.id }}'] },
 }
 const planOf = (top: object) => parsed(documentWith(operators, top)).plan
+
+test('edition 2027 is fixed: a further default needs a new edition', () => {
+  const without = editionDefaults(null)
+  const changed = Object.entries(editionDefaults(2027)).filter(([name, value]) => value !== without[name])
+  expect(Object.fromEntries(changed)).toEqual({
+    frames: 'pandas',
+    followsIntervals: true,
+    isWorkflow: true,
+    hasExactSignatures: true,
+    hasRarePositive: true,
+  })
+})
 
 test.each([{}, { frames: 'plain' }, { parameters: { day: { type: 'date' } } }])(
   'the edition gives the plan of its options spelled out, and %j takes precedence',
