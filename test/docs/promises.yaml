@@ -578,6 +578,9 @@ pages:
           - packages/queue/test/app/own-worker.test.ts > what a handler calls is a child of its task
           - packages/queue/test/app/routing.test.ts > a second application that a handler uses publishes to its own broker
           - 'packages/queue/test/canvas/result-types.test.ts > the type of a group says what comes: groups within it are dissolved'
+      - says: [Errors | Their texts]
+        tests:
+          - packages/queue/test/testing/rolling-deploys.test.ts > a huge error is cut, and keeps its beginning and its frames
       - says: [Ignored results |]
         tests:
           - packages/queue/test/app/calling.test.ts > what nobody stores is not waited for
