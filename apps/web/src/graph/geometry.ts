@@ -21,6 +21,14 @@ export const toDocument = ({ x, y }: Point): Point => ({
   y: Math.round(y / stretch.y),
 })
 
+/** Font sizes in an operator. Two lines of the largest fill it. */
+export const textSizes = { usual: 13, largest: 21 } as const
+export const legiblePixels = 12
+
+/** Text grows as the view zooms out, so that a graph above an open table can still be read. */
+export const chooseTextSize = (scale: number): number =>
+  Math.min(textSizes.largest, Math.max(textSizes.usual, Math.ceil(legiblePixels / scale)))
+
 export const portHeight = 18
 
 /** The middle of a port, measured from the left of its operator, and the width that its name may take. */

@@ -1,15 +1,15 @@
 import { useReactFlow, useStoreApi } from '@xyflow/react'
 import { useEffect, useMemo, useRef } from 'react'
 import type { Point } from '../document/document.ts'
-import { measureBox, noteSize, stretch, toCanvas, toDocument } from './geometry.ts'
+import { legiblePixels, measureBox, noteSize, stretch, textSizes, toCanvas, toDocument } from './geometry.ts'
 import { operatorSize, type GraphOperator } from './graph-data.ts'
 import { viewOf } from './use-graph-window.ts'
 import { boundsOf, boundsOfPoints, type Rect } from './view-window.ts'
 
 export const scales = { least: 0.02, most: 2 } as const
 
-/** At this scale, the text of an operator is 12 pixels high. */
-const legibleScale = 12 / 13
+/** Below this scale, operators shorten their text to keep it legible. */
+const legibleScale = legiblePixels / textSizes.usual
 /** Kept free around what is brought into view. */
 const margin = 18
 /** Further screen pixels, which keep an operator's buttons clear of the edge and of the link in the corner. */

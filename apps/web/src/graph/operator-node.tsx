@@ -1,5 +1,13 @@
 import type { DatasetView } from '@celeriac/contracts/http'
-import { Handle, NodeToolbar, Position, type Node, type NodeHandle, type NodeProps } from '@xyflow/react'
+import {
+  Handle,
+  NodeToolbar,
+  Position,
+  useStore,
+  type Node,
+  type NodeHandle,
+  type NodeProps,
+} from '@xyflow/react'
 import { CircleAlert, History, Pencil, TriangleAlert } from 'lucide-react'
 import { memo, useContext, useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -7,7 +15,7 @@ import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import { errorText } from '../text/server-text.ts'
 import { OperatorIcon } from '../ui/operator-icon.tsx'
-import { nodeSize, placePort, portHeight } from './geometry.ts'
+import { chooseTextSize, nodeSize, placePort, portHeight } from './geometry.ts'
 import type { GraphOperator, GraphPort } from './graph-data.ts'
 import { OperatorMarksContext } from './operator-marks.ts'
 import styles from './operator-node.module.css'
@@ -80,6 +88,10 @@ function OperatorBox({
   const state = useOperatorState(id)
   const { problems, clear, results, toolbar } = useContext(OperatorMarksContext)
   const [isHovered, setHovered] = useState(false)
+  const fontSize = useStore(({ transform: [, , scale] }) => chooseTextSize(scale))
+  const isCompact = fontSize > 15
+  // The name of a second output then reaches past the operator.
+  const toolbarOffset = isCompact && outputs.length === 2 ? 64 : 14
   const change = results?.get(id)?.change ?? null
   const mark = problems.get(id)
   const isChinese = i18n.language === 'zh'
@@ -93,7 +105,8 @@ function OperatorBox({
   return (
     <div
       className={styles['operator']}
-      style={nodeSize}
+      style={{ ...nodeSize, fontSize }}
+      data-compact={isCompact || undefined}
       data-category={category}
       data-selected={selected || undefined}
       data-state={state?.state}
@@ -139,7 +152,7 @@ function OperatorBox({
         </span>
       )}
       {selected && toolbar != null && (
-        <NodeToolbar position={Position.Right} offset={14} className={styles['toolbar'] ?? ''}>
+        <NodeToolbar position={Position.Right} offset={toolbarOffset} className={styles['toolbar'] ?? ''}>
           {toolbar}
         </NodeToolbar>
       )}

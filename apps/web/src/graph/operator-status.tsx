@@ -47,10 +47,10 @@ export function OperatorStatus({ progress: operator, isShort = false }: Operator
       )}
       {reused !== null && separator + t(`editor:trial.reused.${reused}`)}
       {hasTime && (
-        <>
+        <span className={styles['time']}>
           {separator}
           <Took from={from} to={to} />
-        </>
+        </span>
       )}
       {share !== null && (
         <progress className={styles['progress']} value={share} max={1} aria-label={progress?.message ?? ''} />

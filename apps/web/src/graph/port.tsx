@@ -4,7 +4,7 @@ import { createContext, useContext, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useFormats } from '../ui/format.tsx'
 import { EditingContext, type PortPlace } from './editing.ts'
-import { placePort } from './geometry.ts'
+import { legiblePixels, placePort, textSizes } from './geometry.ts'
 import type { GraphOperator, GraphPort } from './graph-data.ts'
 import styles from './port.module.css'
 import { useTargetStyle } from './use-target-style.ts'
@@ -39,6 +39,9 @@ export function Port({ operator, port, slot, count, side, rows = null, children 
   )
   const verdict = from === null || whyNot === null ? undefined : verdictOf(from, whyNot)
   const { x, width } = placePort(slot, count)
+  // One or two names can grow with their text, away from each other.
+  const maxWidth = count > 2 ? width : `${width / textSizes.usual}em`
+  const translate = count === 2 ? `calc(max(0px, 50% - ${width / 2}px) * ${2 * slot - 1})` : 'none'
   // Naming the only table of an operator would add nothing.
   const name = count === 1 && port.name === 'table' ? null : port.label
   return (
@@ -47,13 +50,14 @@ export function Port({ operator, port, slot, count, side, rows = null, children 
       type={side === 'in' ? 'target' : 'source'}
       position={side === 'in' ? Position.Top : Position.Bottom}
       className={styles['port'] ?? ''}
-      style={{ left: x }}
+      style={{ left: x, translate }}
+      data-left={(count === 2 && slot === 0) || undefined}
       data-type={port.types[0]}
       data-spare={(port.isSpare === true && verdict !== null) || undefined}
       data-fit={verdict === undefined ? undefined : verdict === null ? 'yes' : 'no'}
       title={verdict ?? `${port.label}: ${port.types.join(' | ')}`}
     >
-      <span className={styles['name']} style={{ maxWidth: width }}>
+      <span className={styles['name']} style={{ maxWidth }}>
         {rows === null ? name : <RowCount port={port} rows={rows} />}
       </span>
       {from === null && children}
@@ -83,7 +87,7 @@ export function PortPlus({ operator, port }: { readonly operator: GraphOperator;
   const editing = useContext(EditingContext)
   const style = useTargetStyle()
   // From further away it would cover the next port.
-  const isNear = useStore(({ transform: [, , scale] }) => scale >= 0.6)
+  const isNear = useStore(({ transform: [, , scale] }) => scale >= legiblePixels / textSizes.largest)
   const label = t('addAfter', { operator: operator.title, port: port.label })
   if (!isNear || port.types[0] === 'Deployment') return null
   return (
