@@ -19,6 +19,10 @@ export const escapeBytes = (text: string): string =>
     .toString('latin1')
     .replaceAll(/\W/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
 
+/** V8 unrolls up to three repetitions. A longer loop backtracks through every short cell, which doubles the time of a scan. */
+const repeatUnrolled = (atom: string, count: number): string =>
+  `${atom}{3}`.repeat(Math.floor(count / 3)) + `${atom}{${count % 3}}`
+
 /** `ends` lists the bytes that end the cell, as in a character class. Returns null if the shape has no pattern there. */
 export function writeShapePattern(
   shape: number,
@@ -27,9 +31,10 @@ export function writeShapePattern(
   skipsLongNumbers: boolean,
 ): string | null {
   if (shape === shapes.integer) return integer
-  const bound = skipsLongNumbers ? `(?![^${ends}]{${longestExact + 1}})` : ''
+  const tooLong = repeatUnrolled(`[^${ends}]`, longestExact + 1)
+  const whole = skipsLongNumbers ? String.raw`(?!${tooLong})-?(?:[1-9]\d*|0)` : integer
   if (shape === shapes.decimal && !new RegExp(`[${ends}]`).test(decimalSign))
-    return String.raw`${bound}${integer}${escapeBytes(decimalSign)}\d+(?:[eE][+-]?\d\d?)?`
+    return String.raw`${whole}${escapeBytes(decimalSign)}\d+(?:[eE][+-]?\d\d?)?`
   if (shape === shapes.date) return date
   if (shape === shapes.datetime) return datetime
   if (shape === shapes.zoned) return `${datetime}(?:Z|[+-]${clock})`

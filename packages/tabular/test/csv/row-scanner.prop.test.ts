@@ -6,6 +6,7 @@ import { bare, defaultNullTokens, formOf } from '../../src/cells/cell-form.ts'
 import { isShapeUniform, paddingBytes, shapeOf, shapes } from '../../src/cells/cell-shape.ts'
 import { cellReader } from '../../src/cells/notation.ts'
 import { parseRename } from '../../src/columns/rename.ts'
+import { writeShapePattern } from '../../src/cells/shape-patterns.ts'
 import { checkCsv } from '../../src/csv/csv-check.ts'
 import { RowPattern } from '../../src/csv/row-pattern.ts'
 import { RowScanner } from '../../src/csv/row-scanner.ts'
@@ -76,6 +77,13 @@ test.each(['.5', '.500000000000000000'])(
     expect(JSON.stringify(found)).toMatch(/"value":"12345678901234\.5678".*"line":5002/)
   },
 )
+
+test('the pattern of decimals leaves out exactly the cells that a float may round', () => {
+  const pattern = new RegExp(`^${writeShapePattern(shapes.decimal, '.', ',', true)},`)
+  for (let digits = 1; digits < 25; digits++)
+    for (const cell of [`0.${'1'.repeat(digits)}`, `-${'1'.repeat(digits)}.5`, `1.${'1'.repeat(digits)}e-10`])
+      expect(pattern.test(`${cell},1234567890.1234567890`), cell).toBe(cell.length <= 16)
+})
 
 test('cells of one shape have one form, and their plain text differs at most in the decimal sign', () => {
   const random = seededRandom(1)
