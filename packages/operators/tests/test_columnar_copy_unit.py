@@ -175,6 +175,19 @@ def test_a_damaged_copy_is_replaced(workspace, monkeypatch, damage):
     assert outcome(read(workspace)) == expected
 
 
+def test_a_copy_on_a_disk_is_checked_to_its_last_byte_without_sha256(workspace, monkeypatch, capsys):
+    monkeypatch.setattr(columnar_copy, "file_digest", None)
+    monkeypatch.setattr(columnar_copy, "CHECKED_BYTES", 100)
+    copies = uris.to_path(upload(workspace, HEADER + PLAIN)) / "columnar"
+    expected = outcome(read(workspace))
+    [file] = copies.glob("*.parquet")
+    sound = file.read_bytes()
+    for content in (sound, b"?" + sound[1:], sound[:-1] + b"?", sound + b"\0"):
+        file.write_bytes(content)
+        assert outcome(read(workspace)) == expected
+        assert ("is damaged" in capsys.readouterr().out) == (content != sound)
+
+
 def select_cached(workspace: Workspace) -> tuple[list[str], pa.Table]:
     """Reads the data set and makes a view of it. Returns what the cache did for each, and the view's rows."""
     run_id = str(uuid.uuid4())

@@ -12,6 +12,7 @@ import hashlib
 import json
 import os
 import re
+import zlib
 from typing import Any
 
 from ..artifacts.tables import SIDECAR_FILE, TABLE_FILE
@@ -28,6 +29,7 @@ from ..tabular import statistics
 FOLDER = "columnar"
 LEAST_BYTES = 4 << 20
 MOST_COPIES = 3
+CHECKED_BYTES = 256 << 10
 _OF_THE_RUN = ("created_at", "created_by", "lineage", "transforms", "source")
 Entry = dict[str, Any]
 
@@ -50,6 +52,15 @@ def locate_copy(ctx: Context, uri: str) -> ColumnarCopy | None:
     except (code.ChangedCode, OSError, StoreRefused):
         return None
     return ColumnarCopy(uri, hashlib.sha256(fields.encode()).hexdigest()[:32])
+
+
+def _compute_crc32(uri: str) -> int:
+    """A checksum is enough to find damage to a local file, and SHA-256 takes up to eight times as long."""
+    checksum = 0
+    with uris.to_path(uri).open("rb") as file:
+        while block := file.read(CHECKED_BYTES):
+            checksum = zlib.crc32(block, checksum)
+    return checksum
 
 
 class ColumnarCopy:
@@ -93,7 +104,10 @@ class ColumnarCopy:
             sidecar = json.loads(storage.read_bytes(uris.join(place, SIDECAR_FILE)))
             entry = {"kept_at": commit.utc_now(), "format": sidecar["source"]["format"], "remarks": remarks}
             entry["sidecar"] = {name: value for name, value in sidecar.items() if name not in _OF_THE_RUN}
-            self._publish(uris.join(place, TABLE_FILE), strict_json.dumps({"entry": entry, "digest": digest(entry)}))
+            table = uris.join(place, TABLE_FILE)
+            if uris.is_local(table):  # An object would have to be downloaded for it.
+                entry["crc32"] = _compute_crc32(table)
+            self._publish(table, strict_json.dumps({"entry": entry, "digest": digest(entry)}))
             self._evict()
         except (OSError, StoreRefused) as problem:
             print(f"no columnar copy of the data set is kept: {problem}")
@@ -113,14 +127,11 @@ class ColumnarCopy:
             self._store.delete_prefix(self._prefix)
 
     def _load_sound_entry(self) -> Entry | None:
-        """Hashes the file each time. Damage would otherwise reach every later run, and no rerun would fix it."""
+        """Checks the file each time. Damage would otherwise reach every later run, and no rerun would fix it."""
         with contextlib.suppress(FileNotFoundError):
             entry = self._load_entry(self._name)
-            if entry is not None:
-                with self._store.open_read(f"{self._prefix}/{self._name}.parquet") as file:
-                    found = file_digest(file, "sha256").hexdigest()  # type: ignore[call-overload]
-                if f"sha256:{found}" == entry["sidecar"]["data_hash"]:
-                    return entry
+            if entry is not None and self._is_intact(entry):
+                return entry
             print("the columnar copy of the data set is damaged, so the file is read again")
             if uris.is_local(self._table):
                 # Cached outputs are links to this file. A new modification time makes the cache check them.
@@ -128,6 +139,13 @@ class ColumnarCopy:
                     os.utime(uris.to_path(self._table))
             self._delete(self._name)
         return None
+
+    def _is_intact(self, entry: Entry) -> bool:
+        if "crc32" in entry and uris.is_local(self._table):
+            return bool(_compute_crc32(self._table) == entry["crc32"])
+        with self._store.open_read(f"{self._prefix}/{self._name}.parquet") as file:
+            found = file_digest(file, "sha256").hexdigest()  # type: ignore[call-overload]
+        return bool(f"sha256:{found}" == entry["sidecar"]["data_hash"])
 
     def _load_entry(self, name: str) -> Entry | None:
         """None if it is damaged. Raises FileNotFoundError."""
