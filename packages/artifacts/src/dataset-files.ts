@@ -21,6 +21,8 @@ export interface IncomingFile extends WrittenFile {
   /** Where the file lies until it is committed. */
   readonly path: string
   write(chunk: Buffer): Promise<void>
+  /** The SHA-256 of the file. Nothing may be written afterwards. */
+  digest(): Promise<string>
   /** Makes the file durable and gives it its final place, after `note` has told retention of that place. */
   commit(
     format: 'csv' | 'parquet',
@@ -40,6 +42,8 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
   const staged = join(draft.path, 'data')
   const file = await guard(() => open(staged, 'wx+'))
   const hash = new GrowingHash(staged)
+  let digesting: Promise<string> | undefined
+  const digest = (): Promise<string> => (digesting ??= guard(() => hash.digest()))
   let bytes = 0
   let flushAtBytes = flushBytes
   /** A failure is kept for `commit`, because Linux reports it to only one `datasync`. */
@@ -67,8 +71,9 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
         const { bytesRead } = await file.read(buffer, 0, length, offset)
         return buffer.subarray(0, bytesRead)
       }),
+    digest,
     async commit(format, note) {
-      const sha256 = await guard(() => hash.digest())
+      const sha256 = await digest()
       const name = `data.${format}`
       const uri = `${artifacts.root}/datasets/${sha256}/${name}`
       await note({ kind: 'dataset', key: uri })

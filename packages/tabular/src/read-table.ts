@@ -41,6 +41,8 @@ export interface TableOptions extends ReadingOptions {
 export interface ReadTable extends Pick<DatasetRecord, 'format' | 'rows' | 'columns'> {
   /** Whole, and not yet committed. */
   readonly file: IncomingFile
+  /** The bytes as they were sent. It is `file`, unless they were unpacked or converted. */
+  readonly source: IncomingFile
   readonly reading: DatasetReading | null
 }
 
@@ -97,7 +99,10 @@ export async function readTable(
     checkOptions(options)
     return options
   }
-  if (isParquet) return readParquet(file, rename, chooseOptions('parquet'), packing)
+  if (isParquet) {
+    const table = await readParquet(file, rename, chooseOptions('parquet'), packing)
+    return { ...table, source: await upload.whole() }
+  }
   const text =
     zip === null
       ? await fromText(file, staging, rename, chooseOptions)
@@ -124,7 +129,7 @@ export async function readTable(
     isConverted: stored !== upload,
     doubts: [...text.doubts, ...doubts].slice(0, maxDoubts),
   }
-  return { file: await stored.whole(), format: 'csv', rows, columns, reading }
+  return { file: await stored.whole(), source: await upload.whole(), format: 'csv', rows, columns, reading }
 }
 
 /** Takes off one layer of gzip or zip. The zip that is handed back is a workbook. */
@@ -155,7 +160,7 @@ async function readParquet(
   rename: Rename,
   options: TableOptions,
   packing: Packing,
-): Promise<ReadTable> {
+): Promise<Omit<ReadTable, 'source'>> {
   checkOptionsFor('parquet', options)
   await new ParquetCheck(rename).write(await headOf(spool, signatureBytes))
   const file = await spool.whole()

@@ -1,6 +1,6 @@
 import { artifactLayout, fileUrlOf, receiveFile } from '@celeriac/artifacts'
 import { AppError } from '@celeriac/core'
-import { randomUUID } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,6 +21,7 @@ export async function uploaded(content: string | Buffer, options: TableOptions =
   const staging = new Staging(() => receiveFile(artifactLayout(fileUrlOf(root)), randomUUID()), maxBytes)
   try {
     const table = await readTable(chunks(), staging, parseRename([]), options)
+    expect(await table.source.digest()).toBe(createHash('sha256').update(bytes).digest('hex'))
     const types = table.columns.map(({ type }) => type).join(' ')
     return {
       ...table,

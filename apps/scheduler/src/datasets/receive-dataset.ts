@@ -27,7 +27,6 @@ import {
   type Intake,
   type GuardDeps,
 } from '@celeriac/workflows'
-import { createHash, type Hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { unescape } from 'node:querystring'
 import {
@@ -89,10 +88,9 @@ export async function receiveDataset(
   const rename = inherited.rename === undefined ? givenRename : parseRename(inherited.rename)
   const staging = new Staging(() => receiveFile(deps.artifacts, deps.newId()), deps.maxDatasetBytes)
   try {
-    const hash = createHash('sha256')
-    const chunks = hashChunks(arrivingChunks(upload.stream, { stallMs }), hash)
+    const chunks = arrivingChunks(upload.stream, { stallMs })
     const options = { ...query, format: query.format ?? claimedFormat(upload) }
-    const { file, format, rows, columns, reading } = await readTable(
+    const { file, source, format, rows, columns, reading } = await readTable(
       chunks,
       staging,
       rename,
@@ -100,8 +98,8 @@ export async function receiveDataset(
       inherited.options,
     )
     requireSameDialect(inherited, earlier, { reading, columns })
-    const sourceSha256 = hash.digest('hex')
     const columnChanges = await checkColumns(old, query, columns, deps)
+    const sourceSha256 = await source.digest()
     const { bytes } = file
     const { uri, sha256 } = await file.commit(format, async (loose) => {
       await requireNoRemoval(loose.key)
@@ -146,16 +144,6 @@ async function findIdOfName(name: string, deps: ReceiveDeps): Promise<number | u
   // The upload may be the first data under a name that a DAG is going to write.
   const allotted = await allotDatasetId(name, scope)
   return (await deps.store.isDatasetWritten(allotted)) ? allotted : undefined
-}
-
-async function* hashChunks<Chunk extends Uint8Array>(
-  chunks: AsyncIterable<Chunk>,
-  hash: Hash,
-): AsyncGenerator<Chunk> {
-  for await (const chunk of chunks) {
-    hash.update(chunk)
-    yield chunk
-  }
 }
 
 /** Compares a replacement with the present file. New columns break no reader, so they are not reported. */

@@ -117,3 +117,8 @@ test('the limit of a data set holds for what a file unpacks to', async () => {
     'the data set is larger than the limit of 100,000 bytes',
   )
 })
+
+test('the source of an upload includes the padding behind its gzip stream', async () => {
+  const padded = Buffer.concat([gzipSync('a\n1\n'), Buffer.alloc(3_000_000)])
+  expect((await uploaded(padded)).source.bytes).toBe(padded.length)
+})
