@@ -25,6 +25,7 @@ import pandas as pd
 import pyarrow as pa
 
 from ..runtime.compat import zip
+from .arrow_streams import LONG_ROWS, read_stream, write_stream
 
 MASKED_ARRAYS = (pd.arrays.IntegerArray, pd.arrays.FloatingArray, pd.arrays.BooleanArray)
 _COLLECTIONS = (list, tuple, set, frozenset)
@@ -34,7 +35,6 @@ _SPELLED = (
     *(float, complex, decimal.Decimal, fractions.Fraction, uuid.UUID, pathlib.PosixPath, pathlib.PurePosixPath),
     *(ipaddress.IPv4Address, ipaddress.IPv6Address, ipaddress.IPv4Network, ipaddress.IPv6Network),
 )
-_LONG_ROWS = 10_000
 
 Parts = tuple[Any, ...]
 
@@ -152,11 +152,7 @@ def _split_array(array: Any) -> Parts | None:
             return "objects", array.shape, *array.flat
         return "ndarray", array.shape, array.dtype, array.tobytes()
     if isinstance(array, pa.ChunkedArray):
-        table, sink = pa.table({"": array}), pa.BufferOutputStream()
-        options = pa.ipc.IpcWriteOptions(compression="zstd" if len(array) > _LONG_ROWS else None, use_threads=False)
-        with pa.ipc.new_stream(sink, table.schema, options=options) as writer:
-            writer.write_table(table)
-        return "arrow", sink.getvalue().to_pybytes()
+        return "arrow", write_stream(array)
     if not isinstance(array, pd.api.extensions.ExtensionArray):
         return None
     dtype = array.dtype
@@ -186,7 +182,7 @@ def _split_index(index: Any) -> Parts | None:
         return "MultiIndex", list(index.levels), list(index.codes), list(index.names)
     if isinstance(index, (pd.DatetimeIndex, pd.TimedeltaIndex)):
         return type(index).__name__, unwrap_array(index), index.freq, index.name
-    if isinstance(index, pd.Index) and index.dtype == np.int64 and len(index) > _LONG_ROWS:
+    if isinstance(index, pd.Index) and index.dtype == np.int64 and len(index) > LONG_ROWS:
         return "Index", _LongIntegers(index.to_numpy()), index.name
     return ("Index", unwrap_array(index), index.name) if isinstance(index, pd.Index) else None
 
@@ -196,10 +192,6 @@ def _build_datetime(day: dt.date, time: dt.time, offset: dt.timedelta | None) ->
     if offset is None or moment.utcoffset() == offset:
         return moment
     return moment.replace(tzinfo=dt.timezone(offset)).astimezone(time.tzinfo)  # pytz has an object for each offset.
-
-
-def _build_arrow(content: bytes) -> pa.ChunkedArray:
-    return pa.ipc.open_stream(content, options=pa.ipc.IpcReadOptions(use_threads=False)).read_all().column(0)
 
 
 def _build_pytz(name: str) -> Any:
@@ -256,7 +248,7 @@ _BUILDERS: dict[str, Callable[..., Any]] = {
     "scalar": lambda array: array[0],
     "objects": lambda shape, *cells: build_objects(cells).reshape(shape),
     "ndarray": lambda shape, dtype, content: np.frombuffer(content, dtype).reshape(shape).copy(),
-    "arrow": _build_arrow,
+    "arrow": read_stream,
     "masked": lambda dtype, values, mask: dtype.construct_array_type()(values, mask),
     "Categorical": lambda dtype, codes: pd.Categorical.from_codes(codes, dtype=dtype),
     "instants": lambda utc, zone: _move_to_zone(pd.DatetimeIndex(utc), zone).array,
