@@ -17,13 +17,15 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
-from ..runtime.parallel import start_beside
+from ..runtime.heap import LARGE_ROWS
+from ..runtime.parallel import map_ahead, start_beside
 from ..runtime.processors import arrow_threads
 from ..storage import commit, inventory, local_copies, references, storage, uris
 from ..storage.hashed_file import HashedFile
 from ..tabular import statistics
 from ..tabular.batches import find_categories, iterate_parquet, open_parquet, read_parquet, rebatch
 from ..tabular.columns import normalised, require
+from ..tabular.long_columns import find_coded_text, read_long_column
 from ..tabular.parquet_writer import write_parquet
 from ..tabular.port_statistics import EXACT_ROWS, summarise
 from .materialize import write_view_file
@@ -31,6 +33,7 @@ from .views import VIEW_FOLDER, Step, evaluate, load_step, read_definition
 
 TABLE_FILE = "table.parquet"
 SIDECAR_FILE = "sidecar.json"
+ROWS_PER_COLUMN = 5_000
 # What a scored, clustered or split table tells about its own columns; kept as long as the column is.
 COLUMN_FACTS = ("score_column", "prediction_column", "cluster_column", "group_column")
 
@@ -219,8 +222,24 @@ class TableArtifact:
     def _read_part(self, part: str, columns: list[str] | None = None) -> pa.Table:
         threads = arrow_threads() if self.rows > EXACT_ROWS and uris.is_local(part) else nullcontext(False)
         with suppress(DamagedCopy), self.open_part(part) as file, threads as use_threads:
+            # Each column gets a reader of its own, whose cost grows with the width of the table.
+            is_long = file.metadata.num_rows > max(LARGE_ROWS, ROWS_PER_COLUMN * file.metadata.num_columns)
+            if is_long and columns != [] and uris.is_local(part):
+                return self._read_by_columns(part, file, columns)
             return file.read(columns, use_threads=use_threads)
         return read_parquet(part, columns)
+
+    def _read_by_columns(self, part: str, file: pq.ParquetFile, names: list[str] | None) -> pa.Table:
+        schema = file.schema_arrow
+        if names is not None:
+            schema = pa.schema(map(schema.field, dict.fromkeys(names)), schema.metadata)
+        coded = find_coded_text(file, schema.names)
+
+        def read_column(field: pa.Field) -> pa.ChunkedArray:
+            with self.open_part(part, coded) as own:
+                return read_long_column(own, field)
+
+        return pa.Table.from_arrays(list(map_ahead(read_column, schema)), schema=schema)
 
     def _would_be_fetched(self) -> bool:
         copies, content = local_copies.current.get(), self.content

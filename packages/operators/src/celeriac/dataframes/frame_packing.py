@@ -22,7 +22,7 @@ from ..tabular.columns import is_text, with_columns
 from .frame_codec import MASKED_ARRAYS, Unencodable, decode, encode, unwrap_array
 from .frame_columns import build_column
 from .frame_notes import Note, Notes
-from .frames import NESTED, list_columns, require_frame, to_frame, to_table
+from .frames import NESTED, complete_frame, list_columns, require_frame, to_frame, to_table
 
 _NONE = type(None)
 
@@ -107,12 +107,14 @@ def build_frame(table: pa.Table, notes: Notes) -> pd.DataFrame:
     """Raises InvalidInput if a column cannot get its type."""
     noted, is_pandas = notes.get("columns", {}), notes.get("is_pandas", False)
     names = table.column_names
+    with _building("the index or the labels"):  # The index comes first, because decoding it takes twice its memory.
+        index = decode(notes.get("index"))
     frame = to_frame(table.select([name for name in names if name not in noted]), is_nullable=not is_pandas)
     if not noted.keys().isdisjoint(names):
         columns = {name: build_noted(table, name, notes) if name in noted else frame[name] for name in names}
         levels = {noted[name]["level"]: name for name in names if "level" in noted.get(name, {})}
         arrays = {level: columns.pop(name) for level, name in levels.items()}
-        frame = pd.DataFrame(columns, index=pd.RangeIndex(table.num_rows))
+        frame = complete_frame(frame, columns, table.num_rows)
         frame.columns = pd.Index([find_label(name, noted) for name in columns])
         if levels and "index" not in notes:
             # Row numbers stand in for the levels that have no column. Only a MultiIndex gives the name level_0.
@@ -120,8 +122,7 @@ def build_frame(table: pa.Table, notes: Notes) -> pd.DataFrame:
             frame = frame.set_index([arrays.get(level, frame.index) for level in places])
             frame.index.names = [find_label(levels[level], noted) if level in levels else None for level in places]
     with _building("the index or the labels"):
-        if "index" in notes:
-            index = decode(notes["index"])
+        if index is not None:
             kept = notes.get("kept_levels", range(index.nlevels))
             frame.index = index.droplevel([level for level in range(index.nlevels) if level not in kept])
         if "labels" in notes:

@@ -17,10 +17,13 @@ import pyarrow.compute as pc
 
 from ..errors import InvalidParams
 from ..runtime.compat import zip
+from ..runtime.heap import LARGE_ROWS
 from .frame_codec import Unencodable, encode, unwrap_array
 
 NESTED = (dict, list, tuple, set, frozenset, np.ndarray)
 _FEW_ROWS = 256
+# Each inserted column is a block of its own, and pandas warns of a frame that has 100.
+_MOST_INSERTED = 16
 _CONVERSION_ERRORS = (ValueError, pa.ArrowNotImplementedError, OverflowError, TypeError)
 
 
@@ -54,10 +57,45 @@ def to_frame(table: pa.Table, *, is_nullable: bool = True) -> pd.DataFrame:
             exact[field.name] = column.to_pandas(integer_object_nulls=True, use_threads=False)
     if not table.num_columns:
         return pd.DataFrame(index=range(len(table)))
-    frame = table.to_pandas(integer_object_nulls=False, use_threads=False)  # A warm parent must not have threads.
+    frame = _convert(table)
     for name, values in exact.items():
         frame[name] = values
     return frame
+
+
+def _convert(table: pa.Table) -> pd.DataFrame:
+    """NumPy copies long columns of numbers in a third of Arrow's time, because it asks for huge pages."""
+    names = table.column_names
+    numbers = _view_numbers(table) if len(table) > LARGE_ROWS and len(set(names)) == len(names) else {}
+    if not numbers or len(names) - len(numbers) > _MOST_INSERTED:
+        return table.to_pandas(integer_object_nulls=False, use_threads=False)  # A warm parent must not have threads.
+    frame, rest = pd.DataFrame(numbers, copy=True), _convert(table.drop_columns(list(numbers)))
+    return complete_frame(frame, {name: (frame if name in numbers else rest)[name] for name in names}, len(table))
+
+
+def _view_numbers(table: pa.Table) -> dict[str, Any]:
+    """The columns that NumPy can read in place. It leaves out a type if another column belongs in the same block."""
+    numbers = {
+        f.name: table[f.name] for f in table.schema if pa.types.is_integer(f.type) or pa.types.is_floating(f.type)
+    }
+    left_out = {column.type for column in numbers.values() if column.null_count or column.num_chunks != 1}
+    if left_out:
+        left_out.add(pa.float64())  # Integers with gaps become floats.
+    return {name: column.chunk(0).to_numpy() for name, column in numbers.items() if column.type not in left_out}
+
+
+def complete_frame(part: pd.DataFrame, columns: Mapping[str, pd.Series], rows: int) -> pd.DataFrame:
+    """A frame of `columns`, which include those of `part` in the same order. A long `part` is extended, not copied.
+
+    A frame of one dtype stays one block, which `to_numpy` need not copy.
+    """
+    is_long = len(part) > LARGE_ROWS and len(columns) - len(part.columns) <= _MOST_INSERTED
+    if not is_long or (len(columns) > len(part.columns) and len({each.dtype for each in columns.values()}) == 1):
+        return pd.DataFrame(columns, index=pd.RangeIndex(rows))
+    for place, (name, values) in enumerate(columns.items()):
+        if name not in part.columns:
+            part.insert(place, name, values)
+    return part
 
 
 @functools.lru_cache(maxsize=8)

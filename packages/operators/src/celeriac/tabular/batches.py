@@ -43,11 +43,12 @@ def _estimate_row_bytes(file: pq.ParquetFile, names: list[str]) -> int:
     return max(stored // max(1, int(facts.num_rows)), least)
 
 
-def find_categories(file: pq.ParquetFile) -> list[str]:
-    """The text columns with so few distinct values that the file stores little more than their codes."""
+def find_categories(file: pq.ParquetFile, row_group: int = 0) -> list[str]:
+    """The text columns with so few distinct values that the row group stores little more than their codes."""
     if file.num_row_groups == 0:
         return []
-    text, group = {field.name for field in file.schema_arrow if field.type == pa.string()}, file.metadata.row_group(0)
+    text = {field.name for field in file.schema_arrow if field.type == pa.string()}
+    group = file.metadata.row_group(row_group)
     return [
         chunk.path_in_schema
         for chunk in map(group.column, range(group.num_columns))
