@@ -143,11 +143,8 @@ describe('a server with a private authority', () => {
     expect(stderr).not.toContain('secret')
   })
 
-  test('pg_dump connects with the same certificates', async () => {
-    await dumpDatabase(
-      urlOf('certified', 'localhost', `${asClient}&sslkey=@client.key`),
-      join(folder, 'dump'),
-    )
+  test.each(['client.key', 'locked.key&sslpassword=secret'])('pg_dump connects with %s', async (key) => {
+    await dumpDatabase(urlOf('certified', 'localhost', `${asClient}&sslkey=@${key}`), join(folder, 'dump'))
     expect(await read('dump')).toMatch(/^PGDMP/)
   })
 

@@ -3,6 +3,9 @@ import { messageOf } from '@celeriac/core'
 import { resolveDirectUrl } from '@celeriac/store'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { unescape } from 'node:querystring'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
@@ -17,29 +20,60 @@ const newerSetting = 'SET transaction_timeout = 0;\n'
 const preambleBytes = 4_096
 const urlParts = /^([^/]*\/\/)(?:([^:/?#]*)(?::([^/?#]*))?@)?([^?#]*)\??([^#]*)/
 
-/** The password goes by the environment, because every user of a machine can read the arguments of a process. */
-export function libpqAddress(databaseUrl: string): { readonly url: string; readonly password: string } {
+/** Takes the passwords out of the URL, because every user of a machine can read the arguments of a process. */
+export function libpqAddress(databaseUrl: string): {
+  readonly url: string
+  readonly password: string
+  readonly keyPassword: string | undefined
+} {
   const [, scheme, user, secret = '', address, search] = urlParts.exec(databaseUrl) ?? []
   const query = new URLSearchParams(search)
   const password = query.get('password') ?? unescape(secret)
+  const keyPassword = query.get('sslpassword') || undefined
   // libpq refuses the words that only the driver for Node.js knows.
   if (query.get('sslmode') === 'no-verify') query.set('sslmode', 'require')
-  for (const name of ['password', 'uselibpqcompat']) query.delete(name)
+  for (const name of ['password', 'sslpassword', 'uselibpqcompat']) query.delete(name)
   // libpq does not read a plus as a blank.
   const parameters = query.size === 0 ? '' : `?${query.toString().replaceAll('+', '%20')}`
-  return { url: `${scheme}${user ? `${user.replaceAll('@', '%40')}@` : ''}${address}${parameters}`, password }
+  return {
+    url: `${scheme}${user ? `${user.replaceAll('@', '%40')}@` : ''}${address}${parameters}`,
+    password,
+    keyPassword,
+  }
 }
 
-async function resolveConnection(databaseUrl: string): Promise<{ args: string[]; env: NodeJS.ProcessEnv }> {
-  const { url, password } = libpqAddress(await resolveDirectUrl(databaseUrl))
+async function withConnection<T>(
+  databaseUrl: string,
+  use: (args: readonly string[], env: NodeJS.ProcessEnv) => Promise<T>,
+): Promise<T> {
+  const { url, password, keyPassword } = libpqAddress(await resolveDirectUrl(databaseUrl))
+  const args = ['--no-password', `--dbname=${url}`]
   const env = { ...processEnv(), ...(password === '' ? {} : { PGPASSWORD: password }) }
-  return { args: ['--no-password', `--dbname=${url}`], env }
+  if (keyPassword === undefined) return use(args, env)
+  // libpq has no variable for `sslpassword`. It reads one from a service file, whose values cannot be quoted.
+  if (/\n|[ \t\r]$/.test(keyPassword))
+    throw new CliFault(
+      'config',
+      'an sslpassword with a line break or a trailing space cannot be passed on safely',
+      {
+        hint: 'next: give the key another password',
+      },
+    )
+  const folder = await mkdtemp(join(tmpdir(), 'celeriac-libpq-'))
+  try {
+    const file = join(folder, 'pg_service.conf')
+    await writeFile(file, `[celeriac]\nsslpassword=${keyPassword}\n`, { mode: 0o600 })
+    return await use(args, { ...env, PGSERVICEFILE: file, PGSERVICE: 'celeriac' })
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
 }
 
 /** Refuses a dump that the `pg_restore` on this machine cannot read. */
 export async function dumpDatabase(databaseUrl: string, to: string): Promise<void> {
-  const { args, env } = await resolveConnection(databaseUrl)
-  await run('pg_dump', [...args, '--format=custom', `--file=${to}`], env)
+  await withConnection(databaseUrl, (args, env) =>
+    run('pg_dump', [...args, '--format=custom', `--file=${to}`], env),
+  )
   await run('pg_restore', ['--list', '--file=/dev/null', to]).catch(async (cause: unknown) => {
     const restorer = await clientVersion('pg_restore').catch(() => null)
     // A machine that only makes backups does not need it.
@@ -56,13 +90,14 @@ export const clientVersion = async (program: string): Promise<string> =>
 
 /** Loads the dump in one transaction, also with a client that is newer than the server. */
 export async function loadDatabase(databaseUrl: string, from: string): Promise<void> {
-  const { args, env } = await resolveConnection(databaseUrl)
-  try {
-    await run('pg_restore', [...args, ...restoreFlags, from], env)
-  } catch (error) {
-    if (!messageOf(error).includes('transaction_timeout')) throw error
-    await loadThroughPsql(from, args, env)
-  }
+  await withConnection(databaseUrl, async (args, env) => {
+    try {
+      await run('pg_restore', [...args, ...restoreFlags, from], env)
+    } catch (error) {
+      if (!messageOf(error).includes('transaction_timeout')) throw error
+      await loadThroughPsql(from, args, env)
+    }
+  })
 }
 
 /** The script has its own BEGIN and COMMIT, so nothing is loaded if it breaks off. */

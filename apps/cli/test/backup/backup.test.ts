@@ -146,3 +146,11 @@ test.each([
 ])('%s reaches pg_dump without its password', (given, url, password) => {
   expect(libpqAddress(given)).toEqual({ url, password })
 })
+
+test('the password of a key is not left in the URL either', () => {
+  expect(libpqAddress('postgres://db/c?sslkey=k&sslpassword=a%20b')).toEqual({
+    url: 'postgres://db/c?sslkey=k',
+    password: '',
+    keyPassword: 'a b',
+  })
+})
