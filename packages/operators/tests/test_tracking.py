@@ -117,6 +117,19 @@ def test_a_step_says_which_files_were_discarded(workspace):
     assert 'discarded: roc.png; to keep a file or folder, call ctx.file("roc.png")' in warning
 
 
+@pytest.mark.parametrize(
+    "source",
+    [
+        "def run(inputs, params):\n    open('roc.png', 'w').close()\n    return inputs[0]",
+        "def fit(frame):\n    open('roc.png', 'w').close()\n    return 1\ndef transform(frame, state): return frame",
+    ],
+)
+def test_a_served_step_says_so_too(workspace, source):
+    rows = workspace.run("algo_local_sql", {"query": "SELECT 1 AS n"}).out()
+    (warning,) = list_warnings(workspace.run("algo_local_python", {"code": source, "row_wise": "run" in source}, rows))
+    assert "discarded: roc.png; an operator that is row-wise or has fit cannot keep files" in warning
+
+
 def test_no_secret_reaches_the_record(workspace):
     secret = "made-up-key-0001"
     body = """

@@ -14,6 +14,7 @@ from ..environments.placement import AnyProgram
 from ..errors import InvalidInput
 from ..steps.source import Source
 from ..tabular.columns import is_servable, require
+from ..tracking.recorder import describe_discarded
 from ..transforms.python_step import UNSERVABLE_TYPE, PythonStep, attach_hidden, attach_hidden_notes, encode_table
 from .frame_inputs import choose_notes
 from .learnt_columns import describe_learning
@@ -53,6 +54,9 @@ def fit_and_apply(ctx: Context, program: AnyProgram, source: Source, versions: d
     require(given, declared := ctx.params["reads"])
     findings: Trained
     output, findings = program.call("transform_and_probe", given, ports, notes)
+    if written := program.call("list_written_files"):
+        advice = "an operator that is row-wise or has fit cannot keep files, so write them in another one"
+        ctx.warn("files_discarded", describe_discarded(written, advice))
     unseen = sorted(set(declared).difference(read["name"] for read in findings["reads"]))
     findings["reads"] += [{"name": name, "takes_nulls": True, "nulls": [name]} for name in unseen]
     if fitted is not None or findings["fault"] is not None:

@@ -22,6 +22,7 @@ from ..runtime.heap import LARGE_ROWS, release_free_memory
 from ..runtime.signatures import read_signature
 from ..storage.folders import Unstorable
 from ..tracking.journal import Channel
+from ..tracking.recorder import Recorder
 from ..values.hinted import follow_hint
 from ..values.records import evaluate_hint, holds_class, rebuild
 from .devices import load_pickle
@@ -102,6 +103,9 @@ class Program:
         ctx.recorder.warn_of_discarded(self._modules.folder, self._source["files"])
         self._has_read_times = ctx.has_read_times
         return results, ctx.values
+
+    def list_written_files(self) -> list[str]:
+        return Recorder().list_discarded(self._modules.folder, self._source["files"])
 
     def has_read_times(self) -> bool:
         return self._has_read_times

@@ -32,6 +32,15 @@ _UNPRINTABLE = re.compile(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 _WEB_ADDRESS = re.compile(r"https?://[^\s/?#@\\]+(?:[/?#]\S*)?", re.IGNORECASE)
 
 
+def describe_discarded(names: list[str], advice: str = "") -> str:
+    if len(names) > NAMED_DISCARDS:
+        names = sorted({"".join(name.partition("/")[:2]) for name in names})
+    more = f" and {len(names) - NAMED_DISCARDS:,} more" if len(names) > NAMED_DISCARDS else ""
+    usual = f'to keep a file or folder, call ctx.file("{names[0].rstrip("/")}") or make it an output of type Files'
+    listed = ", ".join(names[:NAMED_DISCARDS])
+    return f"files in the step's working folder were discarded: {listed}{more}; {advice or usual}"
+
+
 class Recorder:
     """Without a channel, as in a unit test, it records into a temporary folder."""
 
@@ -157,22 +166,18 @@ class Recorder:
         """Notes that a file or folder has been stored, so that it is not reported as discarded."""
         self._kept.add(os.path.realpath(path))
 
-    def warn_of_discarded(self, folder: Path, sent: Container[str]) -> None:
+    def list_discarded(self, folder: Path, sent: Container[str]) -> list[str]:
         """`sent` has the names of the files that came with the code."""
         found = (path.relative_to(folder).as_posix() for path in self._find_unkept(folder))
-        if not (names := sorted(_UNPRINTABLE.sub("?", name) for name in found if name not in sent)):
+        return sorted(_UNPRINTABLE.sub("?", name) for name in found if name not in sent)
+
+    def warn_of_discarded(self, folder: Path, sent: Container[str]) -> None:
+        if not (names := self.list_discarded(folder, sent)):
             return
         if any(name == "mlflow.db" or name.startswith("mlruns/") for name in names):
             advice = "to log to a server, name its connection in the step's parameter mlflow"
             self.warn("mlflow_discarded", f"MLflow logged to the step's temporary folder; {advice}")
-        if len(names) > NAMED_DISCARDS:
-            names = sorted({"".join(name.partition("/")[:2]) for name in names})
-        more = f" and {len(names) - NAMED_DISCARDS:,} more" if len(names) > NAMED_DISCARDS else ""
-        self.warn(
-            "files_discarded",
-            f"files in the step's working folder were discarded: {', '.join(names[:NAMED_DISCARDS])}{more}; to keep "
-            f'a file or folder, call ctx.file("{names[0].rstrip("/")}") or make it an output of type Files',
-        )
+        self.warn("files_discarded", describe_discarded(names))
 
     def locate(self) -> str:
         """The innermost line of the user's that is running."""
