@@ -73,6 +73,14 @@ def test_values_and_metrics_keep_their_numbers_and_keys_also_in_the_cache(worksp
             )
 
 
+def test_the_metrics_of_a_built_in_algorithm_keep_their_types(workspace):
+    query = "SELECT range % 2 AS y, y AS predict_result, y::DOUBLE AS predict_probability FROM range(8)"
+    scored = workspace.run("algo_local_sql", {"query": query}).out()
+    result = relay(workspace.run("algo_local_model_2c_eval", {"y_col": "y", "pre_value": 1}, scored).raw)
+    read = decode(result["metrics"], result.get("values_form"))
+    assert repr([read[name] for name in ("accuracy", "rows", "tp")]) == "[1.0, 8, 4]"
+
+
 def test_a_whole_float_is_an_integer_where_the_schema_asks_for_one(workspace):
     schema = {"properties": {"v": {"type": "array", "items": {"type": "integer"}}}}
     assert run_code(workspace, "ctx.value('v', repr(params['v'])); return {}", [3.0], schema)["read"]["v"] == "[3]"

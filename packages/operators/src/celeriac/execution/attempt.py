@@ -109,4 +109,4 @@ def _computed(algorithm: registry.Algorithm, ctx: Context) -> dict[str, Any]:
         problem.message = add_plain_names(problem.message, algorithm.manifest)
         problem.args = (problem.message,)
         raise
-    return strict_json.plain(encode_result(ctx.result(), algorithm.name))
+    return strict_json.plain(encode_result(ctx.result()))

@@ -39,15 +39,14 @@ def restore_task(task: dict[str, Any]) -> dict[str, Any]:
     return task
 
 
-def encode_result(result: dict[str, Any], algo_name: str) -> dict[str, Any]:
-    """Other operators read metrics like values, so those of the user's code get a form too."""
-    is_users = algo_name in _PYTHON_OPERATORS or not registry.is_builtin(algo_name)
-    metrics = result["metrics"] if is_users else {}
+def encode_result(result: dict[str, Any]) -> dict[str, Any]:
+    """Other operators read metrics like values, so metrics get a form too."""
+    metrics = result["metrics"]
     long = {name: each for name, each in metrics.items() if isinstance(each, int) and abs(each) > LARGEST_INTEGER}
     whole = {name: each for name, each in metrics.items() if isinstance(each, float) and each.is_integer()}
     values = long | result.get("values", {})
     encoded = {name: encode(value) for name, value in (whole | values).items()}
     if values:
         result = result | {"values": {name: encoded[name][0] for name in values}}
-    form = join_parts(dict.fromkeys(result["metrics"]) | {name: part for name, (_, part) in encoded.items()})
+    form = join_parts(dict.fromkeys(metrics) | {name: part for name, (_, part) in encoded.items()})
     return result | {"values_form": form} if form else result
