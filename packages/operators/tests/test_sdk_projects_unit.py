@@ -1,7 +1,9 @@
 """The settings of a whole DAG, the variables of a project, and the syntax check of the command line."""
 
+import json
 import runpy
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 import pytest
 import yaml
@@ -37,6 +39,22 @@ def test_a_date_moves_by_a_timedelta():
     calls, due = [], datetime(2024, 3, 1, tzinfo=UTC)
     flow.test(inputs={"t": calls.append}, interval=(due, due))
     assert calls[0]["args"] == ["2024-02-27", "02/27", "2024-03-01T01:30:00.000Z"]
+
+
+def test_an_sql_file_gets_its_variables_as_on_the_command_line(tmp_path):
+    cases = json.loads((Path(__file__).parents[3] / "test/data/sql-variables.json").read_text())
+    (tmp_path / "celeriac.project.yaml").write_text(json.dumps({"name": "p", "variables": cases["variables"]}))
+    (tmp_path / "flow.py").write_text(
+        "from celeriac import dag, ops\n@dag\ndef flow(): ops.execute_sql(connection='db', file='q.sql', id='q')"
+    )
+    flow = runpy.run_path(str(tmp_path / "flow.py"))["flow"]
+    for written, filled in cases["filled"]:
+        (tmp_path / "q.sql").write_text(written)
+        assert flow.compile().nodes["q"].details["params"]["sql"] == filled
+    for written, fault in cases["refused"]:
+        (tmp_path / "q.sql").write_text(written)
+        with pytest.raises(DagError, match=fault):
+            flow.compile()
 
 
 def test_the_target_chooses_values_pauses_schedules_and_guards_its_server(tmp_path, monkeypatch):

@@ -15,6 +15,7 @@ from ..runtime.text_files import read_text_file
 from .errors import DagError, Json
 from .expressions import to_json
 from .graph import Node, Port, Step, building, is_dataset
+from .sql_variables import fill_variables
 
 
 class Algorithm:
@@ -48,7 +49,8 @@ class Algorithm:
                 bare = key.removesuffix("_")
                 params[bare if keyword.iskeyword(bare) else key] = to_json(value, f"the parameter {key} of {name}")
         if self._file_of and params.get("file") is not None and params.get(self._file_of) is None:
-            params[self._file_of] = _read_beside(traceback.extract_stack(limit=2)[0].filename, str(params["file"]))
+            text = _read_beside(traceback.extract_stack(limit=2)[0].filename, str(params["file"]))
+            params[self._file_of] = fill_variables(text, graph.filename)
         folder = None
         if name.removeprefix("algo_local_") == "command" and params.get("folder") and not params.get("bundle"):
             caller = Path(traceback.extract_stack(limit=2)[0].filename)

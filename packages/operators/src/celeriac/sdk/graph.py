@@ -253,7 +253,7 @@ class Graph:
 
         self.compilation = Compilation(has_edition=has_edition)
         self.nodes: dict[str, Node] = {}
-        self._filename = filename
+        self.filename = filename
         self._readers: dict[object, Step] = {}
 
     def add(self, name: str, node: Node, inputs: Mapping[int, object], id: str | None, when: object) -> Step:
@@ -276,7 +276,7 @@ class Graph:
             if found[1] in self.nodes:
                 raise DagError(f"a text holds the whole step {found[1]}; pick one of its values, as in {{step.rows}}")
         frame: Any = inspect.currentframe()
-        while frame is not None and frame.f_code.co_filename != self._filename:
+        while frame is not None and frame.f_code.co_filename != self.filename:
             frame = frame.f_back
         node.line = frame and frame.f_lineno
         self.nodes[node.id] = node

@@ -41,6 +41,14 @@ class Project:
     def read_target(self) -> Json:
         return (self.content.get("targets") or {}).get(self.choose_target()) or {}
 
+    def read_variable(self, name: str) -> Any:
+        layers = (self.content.get("variables") or {}, self.read_target().get("variables") or {})
+        values = {key: value for layer in layers for key, value in layer.items() if value is not None}
+        if name not in values:
+            advice = did_you_mean(name, values) or f"; define it in {PROJECT_FILE}"
+            raise DagError(f"there is no variable {name}{advice}")
+        return copy.deepcopy(values[name])
+
     def describe(self) -> Json:
         """With this, a server refuses the values of another target than the one that was applied to it."""
         target = self.choose_target()
@@ -91,11 +99,7 @@ def variable(name: str) -> Any:
     project = find_project(sys._getframe(1).f_code.co_filename)
     if project is None:
         raise DagError(f'variable("{name}") needs a {PROJECT_FILE} in the folder of this file or above it')
-    layers = (project.content.get("variables") or {}, project.read_target().get("variables") or {})
-    values = {key: value for layer in layers for key, value in layer.items() if value is not None}
-    if name not in values:
-        raise DagError(f"there is no variable {name}{did_you_mean(name, values) or f'; define it in {PROJECT_FILE}'}")
-    return copy.deepcopy(values[name])
+    return project.read_variable(name)
 
 
 def load_yaml(text: str) -> Any:
