@@ -138,12 +138,9 @@ test('values of tasks are shown as plain JSON', () => {
   ])
 })
 
-test('a serializer other than JSON warns of a whole float, and refuses a long integer', () => {
-  const warnings: string[] = []
-  const fit = (args: string) =>
-    fitToSerializer(argsOf({ args }), { serializer: 'msgpack' }, (text) => warnings.push(text))
-  expect(fit('[2.0, 0.5]').args).toEqual([2, 0.5])
-  expect(warnings).toEqual([expect.stringContaining('2.0 is sent as an integer')])
+test('a serializer other than JSON keeps a whole float, and refuses a long integer', () => {
+  const fit = (args: string) => fitToSerializer(argsOf({ args }), { serializer: 'msgpack' })
+  expect(fit('[2.0, 0.5]').args.map(String)).toEqual(['2.0', '0.5'])
   expect(() => fit('[9007199254740993]')).toThrow('would lose digits')
 })
 

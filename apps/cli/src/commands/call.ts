@@ -61,7 +61,7 @@ export const callCommand: AddCommands = (program, cli) => {
     .option('--serializer <name>', 'json, msgpack or yaml')
     .option('-w, --wait [seconds]', 'wait for the result, for at most this long', secondsOption)
     .action(async (task: string, listed: string | undefined, flags: Flags) => {
-      const { args, kwargs } = fitToSerializer(argsOf(flags, listed), flags, (text) => cli.io.err(text))
+      const { args, kwargs } = fitToSerializer(argsOf(flags, listed), flags)
       const options = callOptionsOf(flags)
       const loaded = await readSettings(callConfigSchema, { ...flags })
       const { queuePrefix, resultBackend } = loaded.config

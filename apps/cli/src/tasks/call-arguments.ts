@@ -1,13 +1,4 @@
-import {
-  decodeExact,
-  encodeExact,
-  ExactNumber,
-  findNumber,
-  isLongInteger,
-  parseExact,
-  type Exact,
-  type JsonObject,
-} from '@celeriac/core'
+import { decodeExact, ExactNumber, findNumber, isLongInteger, parseExact, type Exact } from '@celeriac/core'
 import type { CallOptions, TaskObject, TaskValue } from '@celeriac/tasks'
 import { z } from 'zod'
 import { usageFault } from '../cli-fault.ts'
@@ -70,22 +61,13 @@ function parsed<Schema extends z.ZodType>(
 
 type Arguments = ReturnType<typeof argsOf>
 
-/** Only JSON is written with whole floats and long integers. @throws CliFault usage */
-export function fitToSerializer(
-  values: Arguments,
-  { serializer = 'json' }: CallFlags,
-  warn: (text: string) => void,
-): Arguments {
+/** Only JSON is written with long integers. @throws CliFault usage */
+export function fitToSerializer(values: Arguments, { serializer = 'json' }: CallFlags): Arguments {
   if (serializer === 'json') return values
   const long = findNumber(values, (number) => number instanceof ExactNumber && isLongInteger(number))
   if (long !== undefined)
     throw usageFault(`${String(long)} would lose digits in ${serializer}; use --serializer json`)
-  const float = findNumber(values, (number) => number instanceof ExactNumber)
-  if (float !== undefined)
-    warn(
-      `warning: ${String(float)} is sent as an integer in ${serializer}; use --serializer json to keep the float`,
-    )
-  return encodeExact(values as Arguments & JsonObject).value
+  return values
 }
 
 /** @throws CliFault usage */

@@ -1,4 +1,5 @@
 /** Instances of classes are sent as `JSON.stringify` sends them, by every serializer. */
+import { decodeExact, ExactNumber, floatForm } from '@celeriac/core'
 import { unwritable } from './limits.ts'
 
 export const hasToJson = (value: object): value is { toJSON(): unknown } =>
@@ -12,3 +13,9 @@ export function assertHasFields(value: object, path: string): void {
   if (Object.prototype.toString.call(value) !== '[object Object]')
     throw unwritable(`a ${value.constructor?.name ?? 'module'} cannot be sent`, path)
 }
+
+/** A float such as 1.0, which a plain number would turn into an integer. */
+export const isExactFloat = (value: unknown): value is ExactNumber =>
+  value instanceof ExactNumber && (value.form === 'float' || value.form === 'negative_zero')
+
+export const keepFloat = (value: number): number => decodeExact({ value, form: floatForm(value) })

@@ -2,8 +2,9 @@
 import { decode, encode, ExtData } from '@msgpack/msgpack'
 import { messageOf } from '@celeriac/core'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
-import { assertHasFields, hasToJson } from './instances.ts'
+import { assertHasFields, hasToJson, isExactFloat } from './instances.ts'
 import { defaultSerializationLimits, tooDeep, unreadable, unwritable } from './limits.ts'
+import { decodeKeepingFloats } from './msgpack-floats.ts'
 import { isTaggedValue } from './tagged-values.ts'
 
 /** @throws AppError BROKER_MESSAGE_UNENCODABLE: among others for dates, which Python's packer refuses as well */
@@ -11,18 +12,26 @@ export function encodeMsgpack(
   value: TaskValue,
   { maxDepth = defaultSerializationLimits.maxDepth } = {},
 ): Uint8Array {
+  const packing = { maxDepth, hasExactFloat: false }
+  let packed = packable(value, '$', maxDepth, packing)
+  // The library writes 1.0 only if it writes every number as a float, so a second pass makes all integers bigints.
+  if (packing.hasExactFloat) packed = packable(value, '$', maxDepth, packing)
   // `useBigInt64` writes numbers over 32 bits as floats, hence the bigints; the depth was counted before.
-  return encode(packable(value, '$', maxDepth, maxDepth), { useBigInt64: true, maxDepth: maxDepth + 2 })
+  return encode(packed, {
+    useBigInt64: true,
+    forceIntegerToFloat: packing.hasExactFloat,
+    maxDepth: maxDepth + 2,
+  })
 }
 
 /** @throws AppError BROKER_MESSAGE_MALFORMED */
 export function decodeMsgpack(
   bytes: Uint8Array,
-  { maxDepth = defaultSerializationLimits.maxDepth } = {},
+  { maxDepth = defaultSerializationLimits.maxDepth, keepsFloats = false } = {},
 ): TaskValue {
   let value: unknown
   try {
-    value = decode(bytes, { useBigInt64: true })
+    value = keepsFloats ? decodeKeepingFloats(bytes) : decode(bytes, { useBigInt64: true })
   } catch (cause) {
     throw unreadable(`it is not MessagePack: ${messageOf(cause)}`, cause)
   }
@@ -32,13 +41,19 @@ export function decodeMsgpack(
 const int64Min = -(2n ** 63n)
 const uint64Max = 2n ** 64n - 1n
 
-function packable(value: unknown, path: string, depthLeft: number, maxDepth: number): unknown {
+function packable(
+  value: unknown,
+  path: string,
+  depthLeft: number,
+  packing: { readonly maxDepth: number; hasExactFloat: boolean },
+): unknown {
   switch (typeof value) {
     case 'string':
     case 'boolean':
       return value
     case 'number':
-      return Number.isSafeInteger(value) && (value > 0xffff_ffff || value < -0x8000_0000)
+      return Number.isSafeInteger(value) &&
+        (packing.hasExactFloat || value > 0xffff_ffff || value < -0x8000_0000)
         ? BigInt(value)
         : value
     case 'bigint':
@@ -47,22 +62,26 @@ function packable(value: unknown, path: string, depthLeft: number, maxDepth: num
       return value
     case 'object':
       if (value === null || value instanceof Uint8Array) return value
-      if (depthLeft === 0) throw unwritable(tooDeep(maxDepth), path)
+      if (isExactFloat(value)) {
+        packing.hasExactFloat = true
+        return Number(value.toString())
+      }
+      if (depthLeft === 0) throw unwritable(tooDeep(packing.maxDepth), path)
       if (Array.isArray(value))
         return value.map((item: unknown, index) =>
-          packable(item ?? null, `${path}[${index}]`, depthLeft - 1, maxDepth),
+          packable(item ?? null, `${path}[${index}]`, depthLeft - 1, packing),
         )
       if (value instanceof Date || isTaggedValue(value))
         throw unwritable(
           `MessagePack cannot represent ${value instanceof Date ? 'datetime' : value.tag}; use json`,
           path,
         )
-      if (hasToJson(value)) return packable(value.toJSON(), path, depthLeft - 1, maxDepth)
+      if (hasToJson(value)) return packable(value.toJSON(), path, depthLeft - 1, packing)
       assertHasFields(value, path)
       return Object.fromEntries(
         Object.entries(value)
           .filter(([, entry]) => entry !== undefined)
-          .map(([key, entry]) => [key, packable(entry, `${path}.${key}`, depthLeft - 1, maxDepth)]),
+          .map(([key, entry]) => [key, packable(entry, `${path}.${key}`, depthLeft - 1, packing)]),
       )
     case 'undefined':
     case 'function':
@@ -77,6 +96,7 @@ function unpacked(value: unknown, depthLeft: number, maxDepth: number): TaskValu
   if (typeof value !== 'object' || value === null) return value as TaskValue
   if (value instanceof Uint8Array) return value.slice()
   if (value instanceof Date) return value
+  if (isExactFloat(value)) return value as unknown as number
   if (value instanceof ExtData) throw unreadable('there is a MessagePack extension of an unknown type')
   if (depthLeft === 0) throw unreadable(tooDeep(maxDepth))
   if (Array.isArray(value)) return value.map((item) => unpacked(item, depthLeft - 1, maxDepth))

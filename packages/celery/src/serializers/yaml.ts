@@ -2,7 +2,7 @@
  * YAML as PyYAML's `safe_dump` and `safe_load` have it: YAML 1.1 with its numbers, times, `!!binary` and `!!set`.
  * Aliases are counted: a few of them can stand for more values than there is memory.
  */
-import { messageOf } from '@celeriac/core'
+import { messageOf, type ExactNumber } from '@celeriac/core'
 import {
   defineScalarTag,
   dump,
@@ -16,7 +16,7 @@ import {
 } from 'js-yaml'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import { isoTextOf, IsoDate } from './iso-date.ts'
-import { assertHasFields, hasToJson } from './instances.ts'
+import { assertHasFields, hasToJson, isExactFloat, keepFloat } from './instances.ts'
 import { defaultSerializationLimits, tooDeep, unreadable, unwritable } from './limits.ts'
 import { CalendarDate, isTaggedValue } from './tagged-values.ts'
 
@@ -38,12 +38,13 @@ export function encodeYaml(
 /** @throws AppError BROKER_MESSAGE_MALFORMED */
 export function decodeYaml(
   bytes: Uint8Array,
-  { maxDepth = defaultSerializationLimits.maxDepth } = {},
+  { maxDepth = defaultSerializationLimits.maxDepth, keepsFloats = false } = {},
 ): TaskValue {
   let value: unknown
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-    value = load(text, { schema: reading, maxDepth, maxAliases, maxTotalMergeKeys: maxAliases, json: true })
+    const schema = keepsFloats ? reading.withTags(floatTag) : reading
+    value = load(text, { schema, maxDepth, maxAliases, maxTotalMergeKeys: maxAliases, json: true })
   } catch (cause) {
     throw unreadable(`it is not YAML: ${messageOf(cause)}`, cause)
   }
@@ -87,15 +88,19 @@ const intTag = defineScalarTag<number | bigint>('tag:yaml.org,2002:int', {
   represent: (value: number | bigint) => BigInt(value).toString(),
 })
 
-const floatTag = defineScalarTag<number>('tag:yaml.org,2002:float', {
+const floatTag = defineScalarTag<number | ExactNumber>('tag:yaml.org,2002:float', {
   implicit: true,
   implicitFirstChars: floatYaml11Tag.implicitFirstChars,
-  resolve: floatYaml11Tag.resolve,
+  resolve: (source, isExplicit, tagName) => {
+    const value = floatYaml11Tag.resolve(source, isExplicit, tagName)
+    return value === NOT_RESOLVED ? value : keepFloat(value)
+  },
   identify: (value: unknown) =>
-    typeof value === 'number' && !(Number.isInteger(value) && Math.abs(value) < floatFrom),
+    isExactFloat(value) ||
+    (typeof value === 'number' && !(Number.isInteger(value) && Math.abs(value) < floatFrom)),
   // Without a point PyYAML takes a number with an exponent for a text.
-  represent: (value: number) =>
-    Number.isFinite(value)
+  represent: (value: number | ExactNumber) =>
+    isExactFloat(value) || Number.isFinite(value)
       ? String(value).replace(/^(-?\d+)e/, '$1.0e')
       : Number.isNaN(value)
         ? '.nan'
@@ -116,7 +121,13 @@ function toWritable(value: unknown, path: string, depthLeft: number, maxDepth: n
     case 'undefined':
       return value
     case 'object':
-      if (value === null || value instanceof Uint8Array || value instanceof CalendarDate) return value
+      if (
+        value === null ||
+        value instanceof Uint8Array ||
+        value instanceof CalendarDate ||
+        isExactFloat(value)
+      )
+        return value
       if (value instanceof Date) {
         if (isoTextOf(value) === null) throw unwritable('the date is not valid', path)
         return value
@@ -153,6 +164,7 @@ function plain(value: unknown, { depthLeft, values }: Budget): TaskValue {
   if (typeof value !== 'object' || value === null) return value as TaskValue
   if (value instanceof Uint8Array) return value.slice()
   if (value instanceof Date || value instanceof CalendarDate) return value
+  if (isExactFloat(value)) return value as unknown as number
   if (depthLeft === 0) throw unreadable('it nests too deeply')
   const within = { depthLeft: depthLeft - 1, values }
   if (value instanceof Set) return [...(value as Set<unknown>)].map((item) => plain(item, within))

@@ -127,6 +127,17 @@ test.each(['json', 'msgpack', 'yaml'])(
   },
 )
 
+test.each([
+  ['yaml', 'utf8', '- - 1.0\n  - 2\n  - 0.5\n'],
+  ['msgpack', 'hex', '93cb3ff0000000000000cf0000000000000002cb3fe0000000000000'],
+])('a whole float stays one in new and in kept arguments: %s', (serializer, encoding, written) => {
+  const old = firstCallOf(chain(step('a'), step('b')))
+  const bodyOf = (call, options) => Buffer.from(plan(call, options).toMessage(retryId).body)
+  const given = bodyOf(failed(old, { serializer }), { args_json: '[1.0, 2, 0.5]' })
+  const kept = bodyOf(failed(old, { serializer }, { body: given.toString('base64') }))
+  for (const body of [given, kept]) expect(body.toString(encoding)).toContain(written)
+})
+
 test('floats, large integers and arguments that look like ids survive new ids for the steps', () => {
   const next = '{"task":"b","args":[2.0],"kwargs":{"task_id":"next"},"options":{"task_id":"next"}}'
   const body = Buffer.from(`[[1.0,9007199254740993],{},{"chain":[${next}]}]`).toString('base64')

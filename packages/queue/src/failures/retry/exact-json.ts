@@ -25,10 +25,11 @@ export const stringifyExactJson = (value: TaskValue): string => stringifyDecoded
 /** Does the same for the Python repr of a value. */
 export const restoreNumbers = (repr: string): string => repr.replace(markedInRepr, '$1')
 
-/** For serializers other than JSON, which write large integers from bigints. */
+/** For serializers other than JSON, which write large integers from bigints and 1.0 from an `ExactNumber`. */
 export const toPlainNumbers = (value: TaskValue): TaskValue =>
   JSON.parse(JSON.stringify(value), (_key, each: unknown) => {
     if (typeof each !== 'string' || !each.startsWith(mark)) return each
     const digits = each.slice(mark.length)
+    if (/[.e]/i.test(digits)) return decodeExact(parseExact(digits))
     return /^-?\d+$/.test(digits) && !Number.isSafeInteger(Number(digits)) ? BigInt(digits) : Number(digits)
   }) as TaskValue

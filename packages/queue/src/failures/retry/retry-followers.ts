@@ -11,6 +11,7 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
+import { ExactNumber } from '@celeriac/core'
 import { retryOfHeader } from '@celeriac/contracts/messages'
 import { derivedId } from '@celeriac/runtime'
 import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
@@ -109,7 +110,9 @@ function renewHeaders(headers: TaskObject, oldId: TaskValue | undefined): TaskOb
 
 /** A relative expiry is kept; a point in time has probably passed. */
 const isSeconds = (value: TaskValue | undefined): boolean =>
-  typeof value === 'number' || (typeof value === 'string' && !/^\d{4}-/.test(value))
+  typeof value === 'number' ||
+  value instanceof ExactNumber ||
+  (typeof value === 'string' && !/^\d{4}-/.test(value))
 
 const mapMembers = (
   object: TaskObject,

@@ -211,7 +211,7 @@ function reuse(
     headers: { ...(without(headers, 'compression') as JsonObject), ...given?.reprs },
     ...(resumesChord && { warning: chordGoesOn, isChordMember: Boolean(embed['chord']) }),
     ...(body.serializer !== 'json' && {
-      warning: `its ${body.serializer} body is written again, so a float such as 1.0 becomes 1`,
+      warning: `its ${body.serializer} body is written again, so a key that is a number becomes text`,
     }),
     encode: (retryId) => encodeBody({ ...body, ...given?.values, embed: embedFor(retryId) }),
   }

@@ -1,6 +1,8 @@
 /** The body of a stored task message, opened so that a retry can replace its arguments or followers. */
 import {
   createSerializers,
+  decodeMsgpack,
+  decodeYaml,
   decompress,
   isTaskObject,
   serializerNames,
@@ -35,7 +37,7 @@ export function openBody({ body, content_type: contentType, headers }: HistoryMe
     const value =
       serializer === 'json'
         ? parseExactJson(Buffer.from(plain).toString('utf8'))
-        : serializers.decode(plain, contentType ?? undefined)
+        : (serializer === 'yaml' ? decodeYaml : decodeMsgpack)(plain, { keepsFloats: true })
     if (!Array.isArray(value) || value.length !== 3) return null
     const [args = [], kwargs = {}, embed] = value as readonly TaskValue[]
     return { serializer, args, kwargs, embed: isTaskObject(embed) ? embed : {} }
