@@ -200,3 +200,11 @@ test('a run by hand warns when it displaces the data of a later due time', async
     ])
   expect(await warningsOf(2023)).toEqual([])
 })
+
+test('a backfill reports the limit of its DAG if that is lower than its own', async () => {
+  const dag = { operator_details: { rest: { algo_name: 'test_sleep', params: { seconds: 0 } } } }
+  await site.call('POST', 'dags', JSON.stringify({ name: 'paced', max_active_runs: 2, dag }))
+  const body = { from: '2024-01-01', to: '2024-01-05', when: { cron: '0 2 * * *' }, dry_run: true }
+  expect((await site.call('POST', 'dags/paced/backfill', body)).max_active).toBe(2)
+  expect((await site.call('POST', 'dags/paced/backfill', { ...body, max_active: 1 })).max_active).toBe(1)
+})

@@ -64,6 +64,8 @@ export interface DagHead extends DagLabels {
   /** The file that it was last published from. An edit in the console leaves this as it is. */
   readonly sourceFile: string | null
   readonly archive: DagArchive | null
+  /** That of the newest version, which limits the runs of all versions. Lists of DAGs omit it. */
+  readonly maxActiveRuns?: number | null
 }
 
 export interface DagArchive {

@@ -16,7 +16,11 @@ export const listedHeadColumns = {
   sourceFile: dags.sourceFile,
   archive: dags.archive,
 }
-const dagHeadColumns = { ...listedHeadColumns, formerNames: formerNamesColumn }
+const dagHeadColumns = {
+  ...listedHeadColumns,
+  formerNames: formerNamesColumn,
+  maxActiveRuns: dags.maxActiveRuns,
+}
 
 export const findDagHead: Operation<'findDagHead'> = async (database, idOrName) => {
   const [head] = await database.query((db) =>

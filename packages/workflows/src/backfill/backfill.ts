@@ -42,7 +42,7 @@ export async function backfill(request: BackfillRequest, deps: BackfillDeps): Pr
   await refuseArchivedDag(request.idOrName, deps.store)
   const planned = await plan(request, deps)
   const steps = request.dry_run ? planned.steps : await carryOut(planned, request, deps)
-  return { ...backfillView({ ...planned, steps }, request, deps), ...planned.impact }
+  return { ...(await backfillView({ ...planned, steps }, request, deps)), ...planned.impact }
 }
 
 async function cancel(request: BackfillRequest, deps: BackfillDeps): Promise<BackfillView> {
@@ -53,14 +53,15 @@ async function cancel(request: BackfillRequest, deps: BackfillDeps): Promise<Bac
     if (!isAppError(error) || error.retryable) throw error
     return { dag: newest, schedule: null, steps: [] }
   })
-  return { ...backfillView(planned, { ...request, dry_run: true }, deps), cancelled }
+  return { ...(await backfillView(planned, { ...request, dry_run: true }, deps)), cancelled }
 }
 
-function backfillView(
+async function backfillView(
   { dag, schedule, steps }: Pick<BackfillPlan, 'dag' | 'schedule' | 'steps'>,
   request: BackfillRequest,
-  { algorithms }: BackfillDeps,
-): BackfillView {
+  { algorithms, store }: BackfillDeps,
+): Promise<BackfillView> {
+  const head = await store.findDagHead(dag.dagId)
   const { isOrdered, maxActive } = paceOf({ schedule }, request)
   const deploys = dag.plan.operators.some(({ algoName }) =>
     algorithms.get(algoName)?.outputs.some(({ type }) => type === 'Deployment'),
@@ -70,7 +71,7 @@ function backfillView(
     dag_version: dag.version,
     pool: backfillPoolChoice(dag.plan).pool,
     ...(deploys && request.move_aliases !== true && { holds_aliases: true }),
-    max_active: maxActive,
+    max_active: Math.min(maxActive, head?.maxActiveRuns ?? Infinity),
     ...(isOrdered && { is_ordered: true }),
     dry_run: request.dry_run,
     items: steps.map(({ context, action, latest, isUnknown, isCovered, overlaps }) => ({
