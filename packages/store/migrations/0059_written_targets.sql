@@ -110,6 +110,7 @@ DECLARE
 	v_dag dags;
 	v_owner text;
 	v_newest timestamptz;
+	v_changes text[];
 	v_is_held boolean := false;
 BEGIN
 	-- This is not in the trigger's WHEN, which PostgreSQL parses for every commit of the engine.
@@ -191,6 +192,23 @@ BEGIN
 				'this run, due %s, has written over data set %s after the run due %s; run that due time again',
 				to_char(v_own.due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), v_id,
 				to_char(v_newest AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')
+			))
+		)
+		WHERE t.run_id = NEW.run_id AND t.ordinal = NEW.ordinal;
+	END IF;
+
+	-- New columns break no reader, so they are not reported. A mapping spares wide tables a quadratic join.
+	SELECT array_agg(format('"%s" was %s', left(c.was ->> 'name', 80),
+		coalesce((c.was ->> 'type') || ' and is now ' || (w.types ->> (c.was ->> 'name')), 'removed')) ORDER BY c.place)
+	INTO v_changes
+	FROM jsonb_array_elements(v_current.columns) WITH ORDINALITY c (was, place),
+		(SELECT jsonb_object_agg(e ->> 'name', e -> 'type') AS types FROM jsonb_array_elements(v_written -> 'columns') e) w
+	WHERE c.was ->> 'type' IS DISTINCT FROM w.types ->> (c.was ->> 'name');
+	IF v_changes IS NOT NULL THEN
+		UPDATE operator_tasks t SET result = t.result || jsonb_build_object(
+			'warnings', coalesce(t.result -> 'warnings', '[]') || jsonb_build_object('code', 'dataset_columns_changed', 'message', format(
+				'the columns of data set %s have changed: %s%s; check the DAGs that read it', v_id, array_to_string(v_changes[1:5], ', '),
+				CASE WHEN cardinality(v_changes) > 5 THEN format(', and %s more', cardinality(v_changes) - 5) END
 			))
 		)
 		WHERE t.run_id = NEW.run_id AND t.ordinal = NEW.ordinal;

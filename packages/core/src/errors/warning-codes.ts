@@ -67,6 +67,8 @@ export const warningCodes = {
     column_renamed: '`pivot` numbered a column whose name is taken, ignoring case. Use the new name.',
     newer_data_overwritten:
       'The run wrote over data of a later due time. Run the later due times again, or upsert with `newer_by`.',
+    dataset_columns_changed:
+      'The run removed columns of a data set, or changed their types. Check the DAGs that `celeriac datasets readers` lists.',
     dataset_held:
       'The data set keeps the rows of a run that was due later. To replace them, backfill with `--move-aliases`.',
   },

@@ -75,7 +75,11 @@ const skippedWriteCodes: ReadonlySet<string> = new Set<WarningCode>([
   'later_run_wrote',
   'dataset_held',
 ])
-const harmfulWriteCodes: readonly WarningCode[] = ['newer_data_overwritten', 'sql_columns_missing']
+const harmfulWriteCodes: readonly WarningCode[] = [
+  'newer_data_overwritten',
+  'sql_columns_missing',
+  'dataset_columns_changed',
+]
 const liftedGroups = [...harmfulWriteCodes.map((code) => new Set<string>([code])), skippedWriteCodes]
 const maxLiftedWarnings = 3
 
