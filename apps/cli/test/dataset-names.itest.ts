@@ -69,7 +69,7 @@ site.scripts.set('save', ({ runId, params }) => {
     sha256,
     bytes: 1,
     rows: 1,
-    columns: [],
+    columns: [{ name: 'n', type: 'integer', nulls: 0 }],
   }
   return { status: 'succeeded', result: { outputs: {}, metrics: {}, compat: [], written_dataset: file } }
 })
@@ -189,6 +189,34 @@ test('writing over an upload needs its id, and says so first', async () => {
   await expect(register(writer('over', {}))).rejects.toThrow('give the data set a name')
   expect((await register(writer('over', { id }))).warnings).toMatchObject([{ code: 'replaces_upload' }])
   expect((await cli('dags', 'run', 'over', '--plan')).out).toContain('replaces the upload precious')
+})
+
+test('a run warns if its write removes or retypes columns of the data set', async () => {
+  const { id } = await json('datasets', 'add', write('shaped.csv', 'n,city\nx,Rome\n'))
+  await register(writer('reshapes', { id }))
+  const listWarnings = async () => {
+    const run = await start('reshapes')
+    await site.waitFor(run.id, 'succeeded')
+    return (await site.call('GET', `runs/${run.id}/operators/save`)).warnings ?? []
+  }
+  expect(await listWarnings()).toMatchObject([
+    {
+      code: 'dataset_columns_changed',
+      message: expect.stringContaining('"n" was string and is now integer, "city" was removed'),
+    },
+  ])
+  expect(await listWarnings()).toEqual([])
+})
+
+test('first uploads of one file name at the same moment make one data set for each content', async () => {
+  const runs = ['1', '1', '2', '2'].map((value, index) => {
+    write(`${index}/raced.csv`, `n\n${value}\n`)
+    return idRead(json('run', write(`${index}/dag.json`, reader(`raced-${index}`, { path: 'raced.csv' }))))
+  })
+  const [first, second, third, fourth] = await Promise.all(runs)
+  expect([second, fourth]).toEqual([first, third])
+  expect(first).not.toBe(third)
+  expect([first, third]).toContain((await json('datasets', 'show', 'raced')).id)
 })
 
 test('run uploads a data file once, and a changed one replaces nothing but keeps the options', async () => {

@@ -5,7 +5,7 @@ import { isMapping, isModelDoubt } from '@celeriac/core'
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { RemoteFlags } from '../cli.ts'
-import { findUploads, provideFile } from '../datasets/provide-file.ts'
+import { findUploads, provideFile, retryIfNameTaken } from '../datasets/provide-file.ts'
 import { readingQuery } from '../datasets/reading-flags.ts'
 import { doubtLines } from '../datasets/reading-lines.ts'
 import { uploadDataset } from '../datasets/upload-dataset.ts'
@@ -44,13 +44,14 @@ export async function provideTrainingFile(
     [values].flat().map((value) => ({ name, value })),
   )
   if (options.length === 0) return provideFile(client, file, flags, io)
-  const { name: usual, namesakes, same } = await findUploads(client, file)
-  const name =
-    namesakes.length === 0 ? usual : usual.replace(/(-[0-9a-f]{8})?$/, `-${randomUUID().slice(0, 8)}`)
-  const dataset =
-    same !== undefined && isDeepStrictEqual(new Set(same.reading?.options), new Set(options))
+  const dataset = await retryIfNameTaken(async () => {
+    const { name: usual, namesakes, same } = await findUploads(client, file)
+    const name =
+      namesakes.length === 0 ? usual : usual.replace(/(-[0-9a-f]{8})?$/, `-${randomUUID().slice(0, 8)}`)
+    return same !== undefined && isDeepStrictEqual(new Set(same.reading?.options), new Set(options))
       ? same
-      : await uploadDataset(client, file, { ...flags, name }, io)
+      : uploadDataset(client, file, { ...flags, name, uniqueName: true }, io)
+  })
   for (const doubt of dataset.reading?.doubts ?? []) for (const line of doubtLines(doubt, io)) io.err(line)
   return dataset
 }

@@ -19,16 +19,26 @@ export const resolveDataset = (client: Client, nameOrId: string | number): Promi
  * Returns a data set with the content of a local file, and uploads the file unless there is one. It never replaces a
  * data set, because others may read that. If the name is taken, the upload gets the start of its hash as a suffix.
  */
-export async function provideFile(
-  client: Client,
-  file: string,
-  flags: RemoteFlags,
-  io: Io,
+export const provideFile = (client: Client, file: string, flags: RemoteFlags, io: Io): Promise<DatasetView> =>
+  retryIfNameTaken(() => findOrUpload(client, file, flags, io))
+
+/** Other commands may take the chosen name during an upload: first the plain one, and then the one with the hash. */
+export async function retryIfNameTaken(
+  provide: () => Promise<DatasetView>,
+  retries = 2,
 ): Promise<DatasetView> {
+  try {
+    return await provide()
+  } catch (error) {
+    if (retries === 0 || toFault(error).code !== 'CONFLICT_DATASET_EXISTS') throw error
+    return retryIfNameTaken(provide, retries - 1)
+  }
+}
+
+async function findOrUpload(client: Client, file: string, flags: RemoteFlags, io: Io): Promise<DatasetView> {
   const { name, namesakes, same } = await findUploads(client, file)
   if (same !== undefined) return same
-  const earlier = namesakes.find((each) => describeOptions(each) !== '')
-  const dataset = await aboutFile(file, uploadLike(earlier, { client, file, name }, io))
+  const dataset = await aboutFile(file, uploadLike(namesakes, { client, file, name }, io))
   if (flags.json === true) return dataset
   io.err(oneLine(`uploaded ${file} as the data set ${name}`))
   const stem = datasetNameOf(file)
@@ -73,20 +83,24 @@ export async function findUploads(
 
 /** Reads the file with the options of an earlier upload, unless its columns show that it is another table. */
 async function uploadLike(
-  earlier: DatasetView | undefined,
+  namesakes: readonly DatasetView[],
   { client, file, name }: { readonly client: Client; readonly file: string; readonly name: string },
   io: Io,
 ): Promise<DatasetView> {
-  if (earlier === undefined) return uploadDataset(client, file, { name }, io)
+  const earlier = namesakes.find((each) => describeOptions(each) !== '')
+  const naming = { name, uniqueName: namesakes.every((each) => each.name !== name) }
+  if (earlier === undefined) return uploadDataset(client, file, naming, io)
   const options = oneLine(`the options of the data set ${earlier.name}: ${describeOptions(earlier)}`)
-  const dataset = await uploadDataset(client, file, { name, optionsFrom: earlier.id }, io).catch((thrown) => {
-    const fault = toFault(thrown)
-    if (fault.reason !== 'invalid') throw fault
-    const command = `celeriac datasets add ${shellWord(file)} --name ${shellWord(name)}`
-    throw Object.assign(fault, {
-      hint: `it was read with ${options}. To choose others, first run: ${command}`,
-    })
-  })
+  const dataset = await uploadDataset(client, file, { ...naming, optionsFrom: earlier.id }, io).catch(
+    (thrown) => {
+      const fault = toFault(thrown)
+      if (fault.reason !== 'invalid') throw fault
+      const command = `celeriac datasets add ${shellWord(file)} --name ${shellWord(name)}`
+      throw Object.assign(fault, {
+        hint: `it was read with ${options}. To choose others, first run: ${command}`,
+      })
+    },
+  )
   const known = new Set(earlier.columns.map((column) => column.name))
   const shared = dataset.columns.filter((column) => known.has(column.name)).length
   if (2 * shared >= Math.min(known.size, dataset.columns.length)) {

@@ -13,6 +13,7 @@ export interface UploadFlags {
   readonly rename?: readonly string[]
   readonly format?: string
   readonly replace?: boolean
+  readonly uniqueName?: boolean
   readonly keepColumns?: boolean
   readonly optionsFrom?: string | number
 }
@@ -36,6 +37,7 @@ export async function uploadDataset(
     format,
     ...readingQuery(flags),
     replace: replace || undefined,
+    unique_name: flags.uniqueName || undefined,
     keep_columns: flags.keepColumns,
     options_from: flags.optionsFrom,
   }

@@ -44,6 +44,7 @@ export interface UploadQuery extends TableOptions {
   readonly rename?: readonly string[] | undefined
   readonly options_from?: number | string | undefined
   readonly replace: boolean
+  readonly unique_name?: boolean
   readonly keep_columns?: boolean
 }
 
@@ -118,6 +119,7 @@ export async function receiveDataset(
       reading: reading && { ...reading, ...(sourceSha256 !== sha256 && { sourceSha256 }) },
       fileName: readFileName(request, upload),
       replace: query.replace,
+      isNameUnique: query.unique_name === true || name === givenName,
       team,
     })
     const dataset = await deps.intake.watch(created)

@@ -151,6 +151,7 @@ test('headers and query parameters are described', () => {
     'member',
     'options_from',
     'replace',
+    'unique_name',
     'keep_columns',
     'x-celeriac-file',
   ])

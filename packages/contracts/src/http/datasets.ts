@@ -174,6 +174,9 @@ export const uploadQuerySchema = z.strictObject({
   replace: flagSchema
     .default(false)
     .describe('True: replace the data set that `id` names. Existing runs keep the old data.'),
+  unique_name: flagSchema
+    .default(false)
+    .describe('True: refuse to create a data set under a name that your team already has.'),
   keep_columns: flagSchema
     .default(false)
     .describe(

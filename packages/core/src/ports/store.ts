@@ -379,6 +379,8 @@ export interface Store
       readonly id?: number
       readonly replace: boolean
       readonly fileName?: string | undefined
+      /** Without `id`: CONFLICT_DATASET_EXISTS if the team has a data set of this name. */
+      readonly isNameUnique?: boolean
       /** The owner of a new one. One that is replaced must have it too: AUTH_FORBIDDEN. */
       readonly team?: string | undefined
     },

@@ -1,5 +1,11 @@
 import { and, asc, desc, eq, getTableColumns, inArray, sql } from 'drizzle-orm'
-import { AppError, foreignObjectError, type DatasetReading, type DatasetRecord } from '@celeriac/core'
+import {
+  AppError,
+  defaultTeam,
+  foreignObjectError,
+  type DatasetReading,
+  type DatasetRecord,
+} from '@celeriac/core'
 import type { PgInsertValue } from 'drizzle-orm/pg-core'
 import { relativeReference } from '@celeriac/artifacts'
 import type { Operation, Queryable } from '../database.ts'
@@ -27,7 +33,7 @@ const datasetColumns = {
  * @throws AppError CONFLICT_DATASET_EXISTS when the pinned id is taken and `replace` is false
  */
 const storeDataset: Operation<'createDataset'> = async (database, dataset) => {
-  const { id, replace, reading = null, ...rest } = dataset
+  const { id, replace, isNameUnique, reading = null, ...rest } = dataset
   const values = {
     ...rest,
     rename: storable(rest.rename),
@@ -35,6 +41,11 @@ const storeDataset: Operation<'createDataset'> = async (database, dataset) => {
     reading: reading === null ? null : storable({ ...reading, sha256: rest.sha256 }),
     createdAt: sql`now()`,
   }
+  if (id === undefined && isNameUnique)
+    return database.transaction(async (db) => {
+      await claimName(db, rest.name, rest.team ?? defaultTeam)
+      return insertUnderNextId(db, values)
+    })
   if (id === undefined) return database.query((db) => insertUnderNextId(db, values))
   const [stored] = await database.query((db) =>
     replace
@@ -89,6 +100,20 @@ export const listDatasetFiles: Operation<'listDatasetFiles'> = (database, id) =>
       .where(eq(datasetId, id))
       .orderBy(desc(createdAt)),
   )
+}
+
+/** Names need not be unique, so a lock stands in for a constraint until the transaction ends. */
+async function claimName(db: Queryable, name: string, team: string): Promise<void> {
+  await db.execute(sql`select pg_advisory_xact_lock(hashtext('celeriac.dataset_names'), hashtext(${name}))`)
+  const [taken] = await db
+    .select({ id: datasets.id })
+    .from(datasets)
+    .where(and(eq(datasets.name, name), eq(datasets.team, team)))
+    .limit(1)
+  if (taken !== undefined)
+    throw new AppError('CONFLICT_DATASET_EXISTS', 'a data set with this name already exists', {
+      details: { id: taken.id, name },
+    })
 }
 
 type Row = PgInsertValue<typeof datasets>

@@ -166,6 +166,14 @@ export function exerciseDatasets(use: () => StoreUnderTest): void {
     expect(all.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
   })
 
+  test('of concurrent creates that need a free name exactly one succeeds', async () => {
+    const { store } = use()
+    const dataset = { ...aDataset({ name: randomUUID() }), isNameUnique: true }
+    const all = await Promise.allSettled(Array.from({ length: 5 }, () => store.createDataset(dataset)))
+    expect(all.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
+    await expect(store.createDataset(dataset)).rejects.toMatchObject({ code: 'CONFLICT_DATASET_EXISTS' })
+  })
+
   test('data sets are found by id, in order; unknown and impossible ids find nothing', async () => {
     const { store } = use()
     for (const id of [903, 901]) await store.createDataset({ ...aDataset(), id })
