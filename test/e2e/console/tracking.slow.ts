@@ -115,3 +115,21 @@ describe('a step with files', () => {
     expect(await user.findings()).toEqual([])
   })
 })
+
+test('Compare draws the curves of items, a few at a time', async () => {
+  const code = 'def run(inputs, params, ctx):\n    for step in (0, 1): ctx.metric("loss", params["n"], step)'
+  const run = async (items: number[]) => {
+    const fit = {
+      algo_name: 'python',
+      for_each: items,
+      params: { code, params: { n: '${{ item }}' }, outputs: [] },
+    }
+    const document = JSON.stringify({ name: 'items', edition: 2027, dag: { operator_details: { fit } } })
+    return succeed(platform, await start(platform, 'items.json', document))
+  }
+  const page = await user.goto(`/compare?runs=${await run([7])}.${await run([1, 2, 3, 4, 5])}`)
+  await page.getByRole('img', { name: /^fit\.0 · loss: A .*: 7 at .*, B .*: 1 at / }).waitFor()
+  await page.getByRole('button', { name: 'Show more items' }).click()
+  await page.getByRole('img', { name: /^fit\.4 · loss: B .*: 5 at / }).waitFor()
+  expect(await user.findings()).toEqual([])
+})

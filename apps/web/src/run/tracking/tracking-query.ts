@@ -3,8 +3,10 @@ import { isPythonStep } from '@celeriac/dag'
 import { requests } from '../../api/client.ts'
 import { readQuery } from '../../api/queries.ts'
 
+export const runsPython = (name: string): boolean => isPythonStep(name) || name === 'algo_dc_python'
+
 export const canRecord = ({ algo_name: name, attempt, items }: OperatorTaskView): boolean =>
-  (isPythonStep(name) || name === 'algo_dc_python') && attempt > 0 && items === undefined
+  runsPython(name) && attempt > 0 && items === undefined
 
 /** Polls while the attempt runs. The state is part of the key, so the record is read once more at the end. */
 export function trackingQuery(run: string, operator: OperatorTaskView, attempt = operator.attempt) {
