@@ -9,18 +9,20 @@ export function mergeExperimentPages(pages: readonly ExperimentPageView[]): Expe
   const runs = pages.flatMap(({ items }) => items)
   const repeated = findRepeatedMetrics(runs, reported)
   const used = new Set<string>()
+  const renameKey = (dag: string, key: string): string => {
+    const name = reported.get(key)?.name ?? key
+    const merged = repeated.has(`${dag} ${name}`) ? key : name
+    used.add(merged)
+    return merged
+  }
   const rename = <Value>(dag: string, cells: Record<string, Value>): Record<string, Value> =>
-    Object.fromEntries(
-      Object.entries(cells).map(([key, value]) => {
-        const name = reported.get(key)?.name ?? key
-        const merged = repeated.has(`${dag} ${name}`) ? key : name
-        used.add(merged)
-        return [merged, value]
-      }),
-    )
+    Object.fromEntries(Object.entries(cells).map(([key, value]) => [renameKey(dag, key), value]))
   const items = runs.map((run) => ({
     ...run,
     metrics: rename(run.dag_id, run.metrics),
+    ...(run.doubtful_metrics && {
+      doubtful_metrics: run.doubtful_metrics.map((key) => renameKey(run.dag_id, key)),
+    }),
     ...(run.margins && { margins: rename(run.dag_id, run.margins) }),
     ...(run.positive_labels && { positive_labels: rename(run.dag_id, run.positive_labels) }),
     parameters: Object.fromEntries(Object.entries(run.parameters).filter(([key]) => parameters.has(key))),

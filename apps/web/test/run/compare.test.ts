@@ -80,7 +80,7 @@ describe('a comparison of runs', () => {
   })
 })
 
-it('never marks a run with a doubtful model as the best', () => {
+it('never marks a doubtful model as the best', () => {
   const run = (auc: number, ...codes: string[]) => [
     {
       id: 'train',
@@ -89,7 +89,7 @@ it('never marks a run with a doubtful model as the best', () => {
       metrics: {},
       warnings: codes.map((code) => ({ code, message: '' })),
     },
-    { id: 'evaluate', algo_name: 'evaluate', params: {}, metrics: { auc } },
+    { id: 'evaluate', algo_name: 'evaluate', params: {}, metrics: { auc }, upstream: ['train'] },
   ]
   const [row] = metricRows(
     alignOperators([run(1, 'leaking_feature'), run(0.8, 'rows_without_label'), run(0.7)]),
@@ -104,4 +104,18 @@ it.each([
 ])('on %i rows, marks only a lead beyond noise among %j', (rows, scores, marks) => {
   const runs = scores.map((auc) => [operator('e', 'eval', { metrics: { auc, rows, positives: rows / 4 } })])
   expect(metricRows(alignOperators(runs))[0]?.isBest).toEqual(marks)
+})
+
+it('marks the sound model of a run that also has a doubtful one', () => {
+  const trainer = { upstream: ['read'], outputs: { 0: { type: 'Model' } } }
+  const run = (auc, warnings) => [
+    operator('read', 'read'),
+    operator('bad', 'gbdt', trainer),
+    operator('good', 'forest', trainer),
+    operator('bad_test', 'evaluate', { upstream: ['bad'], metrics: { auc }, warnings }),
+    operator('bad_train', 'evaluate', { upstream: ['bad'], metrics: { auc } }),
+    operator('good_test', 'evaluate', { upstream: ['good'], metrics: { auc } }),
+  ]
+  const rows = metricRows(alignOperators([run(0.9, [{ code: 'leakage' }]), run(0.7, [])]))
+  expect(rows.filter(({ isBest }) => isBest[0]).map(({ step }) => step)).toEqual(['good_test'])
 })

@@ -110,3 +110,13 @@ test('the best scores are those of sound runs within noise of the leader', () =>
     new Set([0.8, 0.79]),
   )
 })
+
+test('stars the sound model of a run that also has a doubtful one', () => {
+  const scored = [
+    { metrics: { a: 1, b: 0.9 }, doubts: ['leakage'], doubtful_metrics: ['a'] },
+    { metrics: { a: 0.8, b: 0.8 } },
+    { metrics: { a: 0.7, b: 0.7 } },
+  ]
+  const best = (key) => [...findBest(scored, { kind: 'metrics', key, name: 'auc', better: 'higher' })]
+  expect([best('a'), best('b')]).toEqual([[0.8], [0.9]])
+})

@@ -53,6 +53,10 @@ const experimentSchema = runSummarySchema.omit({ operator_counts: true, cached_o
     .array(z.string())
     .optional()
     .describe('Codes of the warnings that make its scores doubtful. Absent if there are none.'),
+  doubtful_metrics: z
+    .array(z.string())
+    .optional()
+    .describe('With `doubts`: the keys of the metrics that they concern.'),
   note: z.string().nullable(),
   commit: z.string().optional().describe('The git commit that its DAG version was published from.'),
   models: z

@@ -13,6 +13,29 @@ const doubtCodes: ReadonlySet<string> = new Set<WarningCode>([
 
 export const isModelDoubt = (code: string): boolean => doubtCodes.has(code)
 
+interface JudgedOperator<Id> {
+  readonly id: Id
+  readonly upstream: readonly Id[]
+  readonly hasDoubt: boolean
+  readonly hasModel: boolean
+}
+
+/** A doubt covers its operator, the models upstream of it, and everything downstream of either. */
+export function findDoubtfulOperators<Id>(operators: readonly JudgedOperator<Id>[]): ReadonlySet<Id> {
+  const sources = new Set(operators.filter(({ hasDoubt }) => hasDoubt).map(({ id }) => id))
+  if (sources.size === 0) return sources
+  const graph = new Map(operators.map(({ id, upstream }) => [id, { upstream, downstream: [] as Id[] }]))
+  for (const { id, upstream } of operators) for (const from of upstream) graph.get(from)?.downstream.push(id)
+  for (const id of sources) for (const from of graph.get(id)?.upstream ?? []) sources.add(from)
+  const doubtful = new Set(
+    operators
+      .filter(({ id, hasDoubt, hasModel }) => hasDoubt || (hasModel && sources.has(id)))
+      .map(({ id }) => id),
+  )
+  for (const id of doubtful) for (const next of graph.get(id)?.downstream ?? []) doubtful.add(next)
+  return doubtful
+}
+
 interface DoubtOrigin {
   readonly silence?: readonly string[]
   readonly sensitivity?: OperatorTask['sensitivity'] | undefined

@@ -2,7 +2,10 @@ import { createHash } from 'node:crypto'
 import type { ExperimentPageView, ExperimentView } from '@celeriac/contracts'
 import {
   estimateMargin,
+  findDoubtfulOperators,
   hideStoredSecrets,
+  isMapping,
+  isModelDoubt,
   isMoreBetter,
   measuredLabel,
   metricRank,
@@ -25,7 +28,11 @@ const keyOf = (operator: string | null, name: string): string =>
  * A metric goes by its name alone, so that DAGs with different operator ids share its column. It gets the id of its operator
  * where several operators of one DAG report it, and on a page that will be merged with others.
  */
-export function collectMetrics(outcomes: readonly RunOutcome[], isPart: boolean) {
+export function collectMetrics(
+  outcomes: readonly RunOutcome[],
+  algorithms: AlgorithmCatalog,
+  isPart: boolean,
+) {
   const repeated = new Set<string>()
   for (const { head, operators } of outcomes) {
     const seen = new Set<string>()
@@ -38,6 +45,15 @@ export function collectMetrics(outcomes: readonly RunOutcome[], isPart: boolean)
     const cells = new Map<string, number>()
     const margins = new Map<string, number>()
     const labels = new Map<string, string>()
+    const doubted = findDoubtfulOperators(
+      operators.map(({ operator, warningCodes = [] }) => ({
+        id: operator.ordinal,
+        upstream: operator.upstream,
+        hasDoubt: warningCodes.some(isModelDoubt),
+        hasModel: hasModel(operator, algorithms),
+      })),
+    )
+    const doubtful: string[] = []
     for (const { operator: reporter, metrics, positiveLabel } of operators)
       for (const [name, value] of Object.entries(metrics)) {
         if (typeof value !== 'number') continue
@@ -45,6 +61,7 @@ export function collectMetrics(outcomes: readonly RunOutcome[], isPart: boolean)
         const key = keyOf(operator, name)
         if (!columns.has(key)) columns.set(key, { key, name, operator, better: directionOf(name) })
         cells.set(key, value)
+        if (doubted.has(reporter.ordinal)) doubtful.push(key)
         const margin = estimateMargin(name, metrics)
         if (margin !== undefined) margins.set(key, Number(margin.toPrecision(3)))
         // A sensitive operator has no metrics here, so its label stays hidden too.
@@ -53,11 +70,18 @@ export function collectMetrics(outcomes: readonly RunOutcome[], isPart: boolean)
       }
     return {
       metrics: Object.fromEntries(cells),
+      ...(doubted.size > 0 && { doubtful_metrics: doubtful }),
       ...(margins.size > 0 && { margins: Object.fromEntries(margins) }),
       ...(labels.size > 0 && { positive_labels: Object.fromEntries(labels) }),
     }
   })
   return { columns: [...columns.values()].toSorted(byImportance), rows }
+}
+
+/** A Python operator declares its outputs in its parameters. */
+function hasModel({ algoName, params: { outputs } }: PlanOperator, algorithms: AlgorithmCatalog): boolean {
+  if (Array.isArray(outputs)) return outputs.filter(isMapping).some((port) => port['type'] === 'Model')
+  return algorithms.get(algoName)?.outputs.some(({ type }) => type === 'Model') === true
 }
 
 function directionOf(metric: string): MetricColumn['better'] {

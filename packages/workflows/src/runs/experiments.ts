@@ -39,7 +39,7 @@ export async function listExperiments(
     return context === undefined ? outcome : { ...outcome, head: { ...outcome.head, context } }
   })
   const isPart = mergeable === true && (query.cursor ?? cursor) !== undefined
-  const metrics = collectMetrics(outcomes, isPart)
+  const metrics = collectMetrics(outcomes, algorithms, isPart)
   const parameters = collectParameters(outcomes, algorithms, isPart)
   return {
     metrics: metrics.columns,

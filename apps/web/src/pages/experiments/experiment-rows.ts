@@ -166,7 +166,7 @@ export function findBest(
   if (column.better === null) return new Set()
   const isMixed = hasMixedLabels(runs.map((run) => readLabel(run, column)))
   const scores = runs
-    .filter(({ doubts }) => doubts === undefined)
+    .filter((run) => !isDoubtful(run, column))
     .filter((run) => !isMixed || readLabel(run, column) === label)
     .flatMap((run) => {
       const value = readCell(run, column)
@@ -174,3 +174,6 @@ export function findBest(
     })
   return findLeaders(scores, column.better === 'higher')
 }
+
+export const isDoubtful = (run: ExperimentView, { key }: ValueColumn): boolean =>
+  run.doubtful_metrics?.includes(key) ?? run.doubts !== undefined

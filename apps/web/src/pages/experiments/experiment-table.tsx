@@ -14,7 +14,14 @@ import { IconButton } from '../../ui/button.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table, type Column, type Selection, type Sort } from '../../ui/table.tsx'
-import { findBest, hasFourDecimals, readCell, readLabel, type ValueColumn } from './experiment-rows.ts'
+import {
+  findBest,
+  hasFourDecimals,
+  isDoubtful,
+  readCell,
+  readLabel,
+  type ValueColumn,
+} from './experiment-rows.ts'
 import styles from './experiments.module.css'
 import { labelVersion } from '../../run/version-label.ts'
 
@@ -62,7 +69,7 @@ export function ExperimentTable({
         if (cell === undefined) return <span className="muted">–</span>
         const label = readLabel(run, column)
         const isMetric = column.kind === 'metrics' && typeof cell === 'number'
-        const isBest = isMetric && run.doubts === undefined && bests.get(label)?.has(cell) === true
+        const isBest = isMetric && !isDoubtful(run, column) && bests.get(label)?.has(cell) === true
         return (
           <span className={styles[column.kind]} data-best={isBest || undefined} title={String(cell)}>
             {isBest && <Star size={12} role="img" aria-label={t('best')} />}

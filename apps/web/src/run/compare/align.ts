@@ -1,6 +1,7 @@
 import type { OperatorTaskView } from '@celeriac/contracts/http'
 import {
   estimateMargin,
+  findDoubtfulOperators,
   findLeaders,
   groupByLabel,
   isModelDoubt,
@@ -9,10 +10,10 @@ import {
 } from '@celeriac/core'
 import { compareMeasures } from '../../report/measures.ts'
 
-export interface ComparedOperator extends Pick<
-  OperatorTaskView,
-  'id' | 'algo_name' | 'metrics' | 'values' | 'warnings'
-> {
+export interface ComparedOperator
+  extends
+    Pick<OperatorTaskView, 'id' | 'algo_name' | 'metrics' | 'values' | 'warnings'>,
+    Partial<Pick<OperatorTaskView, 'upstream' | 'outputs'>> {
   /** As run, defaults included. */
   readonly params: Readonly<Record<string, unknown>>
 }
@@ -72,8 +73,17 @@ export const hasDoubt = (operator: ComparedOperator | null | undefined): boolean
 
 /** Measures side by side: those that tell how good a run is come first. Each positive label has its own row. */
 export function metricRows(steps: readonly Step[]): readonly MetricRow[] {
-  const isDoubtful = steps[0]?.operators.map((_, run) =>
-    steps.some(({ operators }) => hasDoubt(operators[run])),
+  const doubtful = steps[0]?.operators.map((_, run) =>
+    findDoubtfulOperators(
+      steps
+        .flatMap(({ operators }) => operators[run] ?? [])
+        .map((operator) => ({
+          id: operator.id,
+          upstream: operator.upstream ?? [],
+          hasDoubt: hasDoubt(operator),
+          hasModel: Object.values(operator.outputs ?? {}).some(({ type }) => type === 'Model'),
+        })),
+    ),
   )
   const rows = steps.flatMap(({ key, operators }) => {
     const names = new Set(operators.flatMap((operator) => Object.keys(operator?.metrics ?? {})))
@@ -87,7 +97,9 @@ export function metricRows(steps: readonly Step[]): readonly MetricRow[] {
         const values = operators.map((operator) =>
           group.includes(operator) ? operator?.metrics[name] : undefined,
         )
-        const sound = values.map((value, run) => (isDoubtful?.[run] === true ? undefined : value))
+        const sound = values.map((value, run) =>
+          doubtful?.[run]?.has(operators[run]?.id ?? '') ? undefined : value,
+        )
         return { step: key, name, label, values, isBest: markBest(name, sound, operators) }
       })
     })
