@@ -222,13 +222,15 @@ def preload() -> None:
     from ..environments.host import rehearse
     from ..execution.cache import code
     from ..manifests import registry
-    from . import child  # noqa: F401  so that a fork imports nothing
+    from . import child
 
     registry.import_builtins()
     rehearse()
     code.digest_package()
     tracing.prepare()
+    child.fill_caches()
     gc.freeze()
+    gc.collect()  # This empties the free lists. Each fork would copy the hundreds of pages that they span.
     gc.enable()
 
 

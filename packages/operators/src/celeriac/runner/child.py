@@ -15,12 +15,16 @@ from typing import Any
 
 from ..environments import close_remotes
 from ..errors import InvalidParams, describe
+from ..manifests import params, registry
+from ..manifests.ports import PYTHON_STEP
 from ..runtime import descendants, fork_state, limits, system, user_code
 from ..runtime.frames import MAX_BYTES, MAX_RESULT_BYTES, Connection, FrameTooLong, ProtocolError, encode
 from ..runtime.heap import release_free_memory, share_one_heap
 from ..runtime.output import open_output, reset_warnings
 from ..runtime.supervision import SupervisedSignals
 from ..serving.loaded_deployments import LoadedDeployments
+from ..steps.libraries import list_installed
+from ..values.messages import encode_result
 from . import tracing
 from .host import Host
 from .operator_task import execute
@@ -28,6 +32,16 @@ from .operator_task import execute
 SENTINEL = "\x00celeriac-end {}\n"
 COLLECT_AFTER_S = 0.05  # a task that ran longer may have left cycles worth collecting
 MEASURE_AFTER_S = 0.005  # in a stream of tiny tasks, only one in this time pays for a look at the memory
+
+
+def fill_caches() -> None:
+    """Runs the parts of a Python operator's attempt that are slow the first time, so that its fork finds them done.
+
+    Call it after all imports, because registering an abstract class clears the caches of `isinstance`.
+    """
+    params.prepare(PYTHON_STEP, registry.find(PYTHON_STEP).manifest["params"], {"code": "pass"})
+    list_installed()
+    encode_result({"metrics": {}})
 
 
 def main(path: str, token: str, child_id: str, parent_pid: int, is_supervised: bool = False) -> int:

@@ -108,6 +108,7 @@ def drop_build(version: str) -> str:
     return version.partition("+")[0]  # PyPI has no builds such as +cpu.
 
 
+@functools.lru_cache(maxsize=4096)
 def normalize_name(name: str) -> str:
     return re.sub(r"[-_.]+", "-", name).lower()
 

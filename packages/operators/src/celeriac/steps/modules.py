@@ -7,6 +7,7 @@ import functools
 import importlib.util
 import itertools
 import linecache
+import operator
 import os
 import sys
 import tempfile
@@ -16,6 +17,7 @@ from contextvars import ContextVar
 from importlib.machinery import ModuleSpec
 from pathlib import Path
 from types import ModuleType
+from typing import Any
 
 from ..runtime import fork_state, user_code
 from ..runtime.compat import chdir
@@ -77,21 +79,21 @@ class UserModules:
             sys.path[:0] = [*self._roots, outer]
             if (code := self._source["code"]) is not None:
                 linecache.cache[CODE_NAME] = (len(code), None, code.splitlines(keepends=True), CODE_NAME)
-            # New modules come after the marker. Copying all names would cost a new fork milliseconds of page faults.
+            # New entries come after the marker. Reading all names would cost a new fork milliseconds of page faults.
             marker = f"_{PACKAGE}_{next(_activations)}"
             sys.modules[marker] = ModuleType(marker)
+            sys.path_importer_cache[marker] = None
             try:
                 yield
             finally:
-                new = list(itertools.takewhile(marker.__ne__, reversed(sys.modules)))
-                sys.modules.pop(marker, None)
                 # The code may have put a subfolder on the path, so new modules are recognised by their files.
-                own = [name for name in new if self._is_own(name)]
+                own = [name for name in _cut_marker(sys.modules, marker) if self._is_own(name)]
                 self._modules = {name: sys.modules.pop(name) for name in [*self._modules, *own] if name in sys.modules}
                 sys.modules.update(hidden)
                 sys.path[:] = path
-                for entry in [entry for entry in sys.path_importer_cache if str(entry).startswith((outer, "."))]:
-                    del sys.path_importer_cache[entry]
+                for entry in _cut_marker(sys.path_importer_cache, marker):
+                    if str(entry).startswith((outer, ".")):
+                        del sys.path_importer_cache[entry]
 
     def import_entry(self) -> ModuleType:
         """Runs the step's file or code. It is a member of `PACKAGE`, so its name collides with no library's."""
@@ -165,6 +167,13 @@ def import_picklers() -> list[ModuleType]:
             module = importlib.import_module(name)
             found[module.register_pickle_by_value] = module  # One may be an alias of the other.
     return list(found.values())
+
+
+def _cut_marker(entries: dict[str, Any], marker: str) -> list[str]:
+    """Removes the marker, and returns the keys that came after it. If the code has removed it, these are all keys."""
+    later = list(itertools.takewhile(functools.partial(operator.ne, marker), reversed(entries)))
+    entries.pop(marker, None)
+    return later
 
 
 def _loaded_below(tops: set[str]) -> list[str]:
