@@ -71,8 +71,8 @@ function blameStore(outcome: AttemptOutcome): AttemptOutcome {
  *   to the lease of this worker. If the worker dies before the confirm, the broker delivers again. If it dies after it,
  *   the engine knows of the lease and misses its renewal.
  * - A placed attempt is handed over before it begins, because no broker would deliver its assignment again.
- * - STARTED is told only about attempts that outlast `startedDelayMs`. The result carries the moment of the start, so
- *   for a short attempt STARTED would be a message and a database write that nobody can see in time.
+ * - STARTED and PROGRESS are sent only for attempts that outlast `startedDelayMs`. The result carries the moment of the
+ *   start, so for a short attempt each would be a message and a database write that nobody can see in time.
  */
 export class RunningAttempt extends ReceivedTask {
   readonly id = this.key
@@ -325,8 +325,11 @@ export class RunningAttempt extends ReceivedTask {
     this.#progress = progress
     if (this.#cancelProgress !== null) return
     // The wait is no longer than the interval, also when the clock was set back.
-    const sinceToldMs = Math.max(0, this.#deps.clock.now() - this.#progressToldAt)
-    const waitMs = progressIntervalMs - sinceToldMs
+    const since = (moment: number): number => Math.max(0, this.#deps.clock.now() - moment)
+    const waitMs = Math.max(
+      progressIntervalMs - since(this.#progressToldAt),
+      startedDelayMs - since(this.startedAt ?? Number.NEGATIVE_INFINITY),
+    )
     if (waitMs <= 0) return this.#tellProgress()
     this.#cancelProgress = this.#deps.clock.after(waitMs, () => this.#tellProgress())
   }

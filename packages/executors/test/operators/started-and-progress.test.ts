@@ -24,9 +24,10 @@ test('STARTED is told about attempts that outlast 20 ms', async () => {
   expect(heard[0]?.startedAt).toBe(clock.now() - 20)
 })
 
-test('a shorter attempt tells its start with its result only', async () => {
+test('a shorter attempt tells its start with its result only, and no progress', async () => {
   const { clock, listener, executor, statuses, attempt, heard } = await aRunningAttempt()
   listener.onStarted()
+  listener.onProgress({ current: 1, total: 3, message: 'running' })
   clock.advance(10)
   executor.finish(attempt.attemptId)
   await expect.poll(() => statuses(attempt.attemptId)).toEqual(['SUCCESS'])
@@ -52,6 +53,7 @@ test('no progress follows the result', async () => {
   const { clock, listener, executor, statuses, attempt } = await aRunningAttempt()
   listener.onStarted()
   listener.onProgress({ current: 1, total: 2, message: '' })
+  clock.advance(20)
   listener.onProgress({ current: 2, total: 2, message: '' })
   executor.finish(attempt.attemptId)
   await expect.poll(() => statuses(attempt.attemptId)).toEqual(['STARTED', 'PROGRESS', 'SUCCESS'])
