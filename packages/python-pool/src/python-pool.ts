@@ -135,7 +135,9 @@ export class PythonPool extends ProcessPool<PoolChild> {
       this.#successor = null
       this.giveBack(successor)
     }
-    while (this.live.length + this.#starting.size < size + this.#extra + Number(this.#forksAhead)) {
+    // An exit and a fork each keep a core busy for milliseconds. Both at once would hold up the result on its way.
+    const wantsSuccessor = this.#forksAhead && this.live.length === this.members.size
+    while (this.live.length + this.#starting.size < size + this.#extra + Number(wantsSuccessor)) {
       const childId = `c${++this.#forks}`
       if (!this.runner.fork(childId)) return
       const giveUp = (): void => this.#onStartFailed(childId, `not ready within ${startTimeoutMs} ms`)

@@ -14,7 +14,11 @@ async function findPid(executor: LocalExecutor, algoName: string): Promise<unkno
 
 test('the next process is forked ahead of time, but gets no attempt while the pool is full', async () => {
   const executor = await aStartedExecutor({ poolSize: 1 })
-  await findPid(executor, python)
+  const used = await findPid(executor, python)
+  // The successor is forked once the used process is gone.
+  await expect.poll(() => processTree(executor.parentPid!)).not.toContain(used)
+  await expect.poll(() => processTree(executor.parentPid!)).toHaveLength(3)
+  await expect.poll(() => executor.counts()).toMatchObject({ starting: 0, busy: 0 })
   const forked = await processTree(executor.parentPid!)
   const pids = [findPid(executor, python), findPid(executor, python)]
   expect(executor.counts()).toMatchObject({ busy: 1, idle: 0, waiting: 1 })
