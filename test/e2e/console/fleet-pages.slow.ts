@@ -99,7 +99,7 @@ test('a queue can be counted and paused; purging confirms with the count, and is
 test('workers are filtered and summed up', async () => {
   const console = await open()
   const page = await console.goto('/workers?group=software')
-  await page.getByRole('table', { name: 'Groups' }).getByText('py-celery').waitFor()
+  await page.getByRole('region', { name: 'Groups' }).getByText('py-celery').waitFor()
   expect(await console.findings()).toEqual([])
   await page.getByRole('searchbox').fill('py-celery')
   await row(page, 'operators@test').waitFor({ state: 'detached' })

@@ -126,7 +126,7 @@ test('a schedule is given values', async () => {
   // A list without choices does not open, and the due times move the fields when they arrive.
   await page.locator('option[value=scheduled]').waitFor({ state: 'attached' })
   await page.getByRole('dialog').getByRole('listitem').first().waitFor()
-  await press(page, /DAG/)
+  await press(page, /DAG$/)
   await page.getByRole('option', { name: 'scheduled' }).click()
   await field(page, 'day *').fill('2026-01-31')
   await press(page, 'Save')
