@@ -7,7 +7,7 @@ import { findTests, parts, selectShard, shards, tiers } from './selection.mjs'
 import { optionalPrograms } from './tools.mjs'
 
 /** On two cores, once everything is installed. */
-const minutes = { default: 6, ci: 70, full: 240 }
+const minutes = { default: 6, ci: 60, full: 240 }
 
 const nextTier = {
   default:
