@@ -56,6 +56,10 @@ test('a written data set is like an upload, and outlives its run and a restore',
     id: 7,
     created_at: written.created_at,
     written_by: expect.any(String),
+    files: [
+      expect.objectContaining({ rows: 2, bytes: content.length }),
+      expect.objectContaining({ rows: 1 }),
+    ],
   })
   await call('DELETE', 'datasets/8')
   expect((await inProcessCli(platform, 'datasets', 'list')).stdout).toMatch(/7 +orders +parquet +2 +5/)
