@@ -209,9 +209,10 @@ test('under load every recorded series and every query of the dashboard has data
   )
   const stop = keepBusy()
   try {
+    // RabbitMQ does not report that age, so its panel must stay empty rather than show 0.
     await expect
       .poll(() => withoutData({ ...recorded, ...panels }), { timeout: 120_000, interval: 1_000 })
-      .toEqual([])
+      .toEqual(['celeriac: Age of the oldest call (A)'])
   } finally {
     await stop()
   }
