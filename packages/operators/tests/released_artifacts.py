@@ -71,6 +71,8 @@ TRANSFORMS = {
     "tfidf": [{"columns": ["note"]}],
     "trim_text": [{"columns": ["city"], "case": "upper"}],
 }
+# These have no input for a transform, so `derive` applies theirs.
+DERIVED = {"flag_rows", "replace_values", "split_column", "trim_text"}
 CUSTOM_TRAINER = """
 from sklearn.linear_model import LinearRegression
 from celeriac.training import model_facts, training_set
@@ -188,7 +190,7 @@ def write(root):
     for case, name, params in list_cases(TRANSFORMS):
         table, *others = run(root, name, params, raw)
         if others:
-            written[f"{case} applied"] = ["run", name, unseen, others[0]]
+            written[f"{case} applied"] = ["run", "derive" if name in DERIVED else name, unseen, others[0]]
         numbers = TableArtifact(table["uri"]).read().to_pandas().select_dtypes("number").dropna(axis=1)
         train(case, "model_2c_l", BINARY | {"x_cols": list(numbers.columns.drop(["y", "spent"]))}, table)
 
