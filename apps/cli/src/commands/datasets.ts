@@ -140,7 +140,14 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .jsonNote('The removed data set.')
     .argument('<dataset>', 'name or id of the data set')
     .action(async (id: string, flags: RemoteFlags) => {
-      const dataset = await (await connect(flags)).deleteDataset(id)
+      const client = await connect(flags)
+      // An older server cannot list the readers, and the removal reports any other fault itself.
+      const readers = flags.json === true ? null : await client.getDatasetReaders(id).catch(() => null)
+      const dataset = await client.deleteDataset(id)
+      for (const name of readers?.dags ?? [])
+        io.err(
+          `warning: DAG ${oneLine(name)} reads this data set; add it again with --id ${dataset.id}, or publish the DAG with another`,
+        )
       for (const name of flags.json === true ? [] : (dataset.failing_schedules ?? []))
         io.err(
           `warning: schedule ${name} reads this data set, and will fail until you add it again with --id ${dataset.id}`,
