@@ -148,7 +148,10 @@ test('a published DAG keeps its data set until it is published again', async () 
   expect((await json('datasets', 'readers', 'orders')).dags).toEqual(['bound'])
   const second = await add('orders.csv')
   expect(await idRead(start('bound'))).toBe(first.id)
-  await json('datasets', 'remove', `${first.id}`)
+  expect(await cli('datasets', 'remove', `${first.id}`)).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('warning: DAG bound reads this data set'),
+  })
   await register(document)
   expect(await idRead(start('bound'))).toBe(second.id)
 })
@@ -233,6 +236,9 @@ test('run uploads a data file once, and a changed one replaces nothing but keeps
   const changed = await run('n\n2\n-999\n')
   expect(changed.columns).toMatchObject([{ nulls: 1 }])
   expect(await run('n\n2\n-999\n')).toEqual(changed)
+  expect((await cli('run', document)).err).toContain(
+    `is read with the options of the data set ${changed.name}`,
+  )
   expect((await run('other\n2\n-999\n')).columns).toMatchObject([{ nulls: 0 }])
   expect(await json('datasets', 'show', 'local')).toEqual({
     ...original,
@@ -245,6 +251,24 @@ test('run uploads a data file once, and a changed one replaces nothing but keeps
   expect((await register(reader('remote', { path: 'local.csv' }))).warnings).toMatchObject([
     { code: 'relative_path' },
   ])
+})
+
+test('the reading options of one training reach neither the next one nor a DAG that reads the file', async () => {
+  const file = write('once.csv', 'n\n1\n2\n3\n')
+  const document = write('once.json', reader('once', { path: 'once.csv' }))
+  // An unknown target ends the command once it has named its data.
+  const train = async (...flags: string[]) =>
+    / on (\S+) \((\d) rows/.exec((await cli('train', file, '--target', 'absent', ...flags)).out).slice(1)
+  expect(await train()).toEqual(['once', '3'])
+  const shortened = await train('--skip-footer', '1')
+  expect(shortened[1]).toBe('2')
+  expect(await train()).toEqual(['once', '3'])
+  expect((await train('--skip-footer', '2'))[1]).toBe('1')
+  expect(await train('--skip-footer', '1')).toEqual(shortened)
+  expect(await idRead(json('run', document))).toBe((await json('datasets', 'show', 'once')).id)
+  write('once.csv', 'n\n1\n2\n3\n4\n')
+  expect((await train())[1]).toBe('4')
+  expect((await train('--skip-footer', '1'))[1]).toBe('3')
 })
 
 test('each team has its own names', async () => {

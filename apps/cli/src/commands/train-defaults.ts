@@ -2,7 +2,6 @@
 import type { Client } from '@celeriac/client'
 import type { DatasetView, TaskView } from '@celeriac/contracts/http'
 import { isMapping, isModelDoubt } from '@celeriac/core'
-import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { RemoteFlags } from '../cli.ts'
 import { findUploads, provideFile, retryIfNameTaken } from '../datasets/provide-file.ts'
@@ -45,12 +44,12 @@ export async function provideTrainingFile(
   )
   if (options.length === 0) return provideFile(client, file, flags, io)
   const dataset = await retryIfNameTaken(async () => {
-    const { name: usual, namesakes, same } = await findUploads(client, file)
-    const name =
-      namesakes.length === 0 ? usual : usual.replace(/(-[0-9a-f]{8})?$/, `-${randomUUID().slice(0, 8)}`)
-    return same !== undefined && isDeepStrictEqual(new Set(same.reading?.options), new Set(options))
-      ? same
-      : uploadDataset(client, file, { ...flags, name, uniqueName: true }, io)
+    const { name: usual, namesakes, same, variants, variantName } = await findUploads(client, file)
+    const name = namesakes.length === 0 ? usual : variantName
+    const earlier = [same, ...variants].find((each) =>
+      isDeepStrictEqual(new Set(each?.reading?.options), new Set(options)),
+    )
+    return earlier ?? uploadDataset(client, file, { ...flags, name, uniqueName: true }, io)
   })
   for (const doubt of dataset.reading?.doubts ?? []) for (const line of doubtLines(doubt, io)) io.err(line)
   return dataset

@@ -1,6 +1,6 @@
 import type { Client } from '@celeriac/client'
 import { datasetNameOf, type DatasetView } from '@celeriac/contracts/http'
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { requireReadableFile } from '../check-paths.ts'
 import type { RemoteFlags } from '../cli.ts'
@@ -37,7 +37,10 @@ export async function retryIfNameTaken(
 
 async function findOrUpload(client: Client, file: string, flags: RemoteFlags, io: Io): Promise<DatasetView> {
   const { name, namesakes, same } = await findUploads(client, file)
-  if (same !== undefined) return same
+  if (same !== undefined) {
+    if (describeOptions(same) !== '') io.err(`${oneLine(file)} is read with ${nameOptions(same)}`)
+    return same
+  }
   const dataset = await aboutFile(file, uploadLike(namesakes, { client, file, name }, io))
   if (flags.json === true) return dataset
   io.err(oneLine(`uploaded ${file} as the data set ${name}`))
@@ -52,11 +55,19 @@ async function findOrUpload(client: Client, file: string, flags: RemoteFlags, io
   return dataset
 }
 
-/** Finds the team's uploads of files with this name, newest first, the one with the same content, and a free name. */
-export async function findUploads(
-  client: Client,
-  file: string,
-): Promise<{ name: string; namesakes: DatasetView[]; same: DatasetView | undefined }> {
+interface Uploads {
+  /** A free name. */
+  readonly name: string
+  /** The team's uploads of files with this name, newest first. */
+  readonly namesakes: readonly DatasetView[]
+  /** The newest namesake with the same content. */
+  readonly same: DatasetView | undefined
+  /** Uploads of this content with the options of one command. They are no namesakes, so nothing inherits their options. */
+  readonly variants: readonly DatasetView[]
+  readonly variantName: string
+}
+
+export async function findUploads(client: Client, file: string): Promise<Uploads> {
   await requireReadableFile(file)
   const hash = createHash('sha256')
   for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer)
@@ -64,22 +75,28 @@ export async function findUploads(
   const stem = datasetNameOf(file).slice(0, 190) || 'dataset'
   const isNamesake = ({ name }: DatasetView): boolean =>
     datasetNameOf(name) === stem || name.replace(/-[0-9a-f]{8}$/, '') === stem
+  const hasContent = (each: DatasetView): boolean => (each.reading?.source_sha256 ?? each.sha256) === sha256
+  const variantPrefix = `${stem.slice(0, 180)}-custom-`
   const namesakes: DatasetView[] = []
+  const variants: DatasetView[] = []
   let cursor: string | undefined
   do {
     const page = await client.listDatasets({ own: true, limit: 200, cursor })
     namesakes.push(...page.items.filter(isNamesake))
+    variants.push(...page.items.filter((each) => each.name.startsWith(variantPrefix) && hasContent(each)))
     cursor = page.next_cursor ?? undefined
   } while (cursor !== undefined)
   // A compressed Parquet file leaves no hash of its own on the server, so its name always carries one.
   const isPacked = /\.(parquet|pq)\.(gz|zip)$/i.test(file)
   const hashedName = `${stem}-${sha256.slice(0, 8)}`
-  const same = namesakes.find((each) =>
-    isPacked ? each.name === hashedName : (each.reading?.source_sha256 ?? each.sha256) === sha256,
-  )
+  const same = namesakes.find((each) => (isPacked ? each.name === hashedName : hasContent(each)))
   const isTaken = namesakes.some((each) => datasetNameOf(each.name) === stem)
-  return { name: isTaken || isPacked ? hashedName : stem, namesakes, same }
+  const variantName = `${variantPrefix}${randomUUID().slice(0, 6)}`
+  return { name: isTaken || isPacked ? hashedName : stem, namesakes, same, variants, variantName }
 }
+
+const nameOptions = (dataset: DatasetView): string =>
+  oneLine(`the options of the data set ${dataset.name}: ${describeOptions(dataset)}`)
 
 /** Reads the file with the options of an earlier upload, unless its columns show that it is another table. */
 async function uploadLike(
@@ -90,7 +107,7 @@ async function uploadLike(
   const earlier = namesakes.find((each) => describeOptions(each) !== '')
   const naming = { name, uniqueName: namesakes.every((each) => each.name !== name) }
   if (earlier === undefined) return uploadDataset(client, file, naming, io)
-  const options = oneLine(`the options of the data set ${earlier.name}: ${describeOptions(earlier)}`)
+  const options = nameOptions(earlier)
   const dataset = await uploadDataset(client, file, { ...naming, optionsFrom: earlier.id }, io).catch(
     (thrown) => {
       const fault = toFault(thrown)
