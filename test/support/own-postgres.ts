@@ -181,13 +181,14 @@ export class OwnPostgres {
   /** Sessions are processes in groups of their own. */
   async #signalAll(signal: NodeJS.Signals): Promise<void> {
     const { pid } = this.#process
+    // The server stops before its sessions are listed, or one that it starts meanwhile would keep answering.
+    process.kill(pid, signal)
     const { stdout } = await run('pgrep', ['-P', String(pid)])
     const children = stdout
       .split('\n')
       .map(Number)
       .filter((child) => child > 0)
-    // The parent first, so that no session is made meanwhile; on the way back the same order does no harm.
-    for (const each of [pid, ...children]) {
+    for (const each of children) {
       try {
         process.kill(each, signal)
       } catch {
