@@ -116,6 +116,7 @@ export const listCases = (
   ['models delete', () => ['models', 'delete', model, '2']],
   ['models changes', () => ['models', 'changes', model]],
   ['models log', () => ['models', 'log', model, '--on']],
+  ['models logs', () => ['models', 'logs', model]],
   [
     'models labels',
     () => [

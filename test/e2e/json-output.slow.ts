@@ -1,9 +1,12 @@
 import { faultSchema, jsonOutputs } from '@celeriac/cli'
-import { testAmqpUrl } from '@celeriac/testkit'
+import { silentLogger } from '@celeriac/runtime'
+import { Celeriac } from '@celeriac/tasks'
+import { testAmqpUrl, useTestRedis } from '@celeriac/testkit'
 import { mkdir, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import amqp from 'amqplib'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { z } from 'zod'
 import { finalStates } from '../support/api-client.ts'
 import { ownNames, StockCelery } from '../interop/stock-celery.ts'
 import { firstLine } from '../support/first-line.ts'
@@ -290,6 +293,26 @@ test('what workers are asked over the broker too, here one of Python Celery', as
   await asked('parked list', ['parked', 'list'])
   await asked('parked replay', ['parked', 'replay', '--all'])
   await asked('parked replay', ['parked', 'replay', '--id', 'none'], 3)
+})
+
+test('the commands of durable calls print what the reference says', async () => {
+  const redis = await useTestRedis()
+  const broker = `${redis.url}?global_keyprefix=${redis.keyPrefix}`
+  const app = new Celeriac({ broker, backend: broker, logger: silentLogger() })
+  onTestFinished(() => app.stop().finally(() => redis.close()))
+  const nap = app.task('nap', z.tuple([]), (_, context) => context.waitFor('bell'), { durable: true })
+  await app.worker()
+  const { id } = await nap.delay()
+  const run = async (...args: string[]) =>
+    (
+      await inProcessCommand(
+        ['task', ...args, '--json', '--broker-url', broker, '--result-backend', broker],
+        {},
+      )
+    ).stdout
+  await expect.poll(() => run('show', id)).toContain('bell')
+  holds('task show --import', await run('show', id))
+  holds('task emit', await run('emit', 'bell'))
 })
 
 test('no command was left out', () => {
