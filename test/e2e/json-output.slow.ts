@@ -299,7 +299,10 @@ test('the commands of durable calls print what the reference says', async () => 
   const redis = await useTestRedis()
   const broker = `${redis.url}?global_keyprefix=${redis.keyPrefix}`
   const app = new Celeriac({ broker, backend: broker, logger: silentLogger() })
-  onTestFinished(() => app.stop().finally(() => redis.close()))
+  onTestFinished(async () => {
+    await app.stop()
+    await redis.close()
+  })
   const nap = app.task('nap', z.tuple([]), (_, context) => context.waitFor('bell'), { durable: true })
   await app.worker()
   const { id } = await nap.delay()
