@@ -24,7 +24,8 @@ WHOLE = -1
 
 
 def read_evaluated(ctx: Context) -> DataFrame:
-    settle_label(ctx)
+    if "y_col" in ctx.params:  # An evaluation of clusters has no such parameter.
+        settle_label(ctx)
     if ctx.table(0).rows == 0:
         raise InvalidInput("the table has no rows to evaluate")
     ctx.progress(0, 1, f"measuring {ctx.table(0).rows} rows")
