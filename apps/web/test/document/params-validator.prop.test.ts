@@ -38,6 +38,7 @@ const valueFor = (spec: unknown): fc.Arbitrary<JsonValue> => {
     fc.constantFrom(usual, ...options),
     fc.constantFrom<JsonValue>(null, true, -1, 0, 0.5, 1, 7, 1e6, '', 'AGE', '3', 'l1', 'constant'),
     fc.constantFrom<JsonValue>([], ['AGE'], ['AGE', 'AGE'], [1, ''], {}, { a: 1 }, { a: 'b', '#/~': -1 }),
+    fc.constantFrom<JsonValue>('😀😀', { a: 2 }, [[], {}], [{ a: [1] }, { a: [1] }]),
   )
 }
 

@@ -1,7 +1,5 @@
 import { messageOf } from '@celeriac/core'
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js'
-import equal from 'ajv/dist/runtime/equal.js'
-import ucs2length from 'ajv/dist/runtime/ucs2length.js'
 import standalone from 'ajv/dist/standalone/index.js'
 import { createParamsValidator, type ParamsValidator } from './create-params-validator.ts'
 import type { AlgorithmManifest } from './manifest.ts'
@@ -58,17 +56,22 @@ export function paramsValidatorOf(manifest: AlgorithmManifest): ParamsValidator 
 const unwrap = <T extends object>(module: T | { readonly default: T }): T =>
   'default' in module ? module.default : module
 
-const sourceOf = (module: object): string => Function.prototype.toString.call(unwrap<object>(module))
-
 /**
  * Writes the compiled schemas as a JavaScript module, one piece per manifest. Its default export maps algorithm names to
  * `CompiledSchema`s. The console imports it, because its content security policy forbids compiling them in the page.
  */
 export function* writeSchemaModule(manifests: readonly AlgorithmManifest[]): Generator<string> {
-  // ajv's code is CommonJS and requires two self-contained helpers.
-  yield `const helpers = {
-  'ajv/dist/runtime/equal': ${sourceOf(equal)},
-  'ajv/dist/runtime/ucs2length': ${sourceOf(ucs2length)},
+  // ajv's code is CommonJS and requires two helpers. Their source cannot be copied, as it may use its module's variables.
+  yield `const isContainer = (value) => typeof value === 'object' && value !== null
+const equal = (a, b) =>
+  isContainer(a) && isContainer(b)
+    ? Array.isArray(a) === Array.isArray(b) &&
+      Object.keys(a).length === Object.keys(b).length &&
+      Object.keys(a).every((key) => Object.hasOwn(b, key) && equal(a[key], b[key]))
+    : a === b || Object.is(a, b)
+const helpers = {
+  'ajv/dist/runtime/equal': equal,
+  'ajv/dist/runtime/ucs2length': (text) => [...text].length,
 }
 const require = (name) => ({ default: helpers[name] })
 const schemas = new Map()
