@@ -1,6 +1,8 @@
 # Unit tests of the group celeriac-services in alerts.rules.yml: promtool test rules deploy/prometheus/tests/*.test.yml
 rule_files: [../recording.rules.yml, ../alerts.rules.yml]
 evaluation_interval: 1m
+# promtool would otherwise choose an order, and an alert could see a recorded series one interval late.
+group_eval_order: [celeriac-state, celeriac-services]
 
 tests:
   - name: 'CeleriacNoSchedulerReady fires: the only scheduler stops'
