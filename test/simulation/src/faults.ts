@@ -107,11 +107,13 @@ export class Faults {
   }
 
   #freeze(machine: Machine, forMs: number): void {
-    const { loop, random } = this.#world
+    const { loop, random, weather } = this.#world
     const { life } = machine
     if (life === null) return
     machine.trouble(forMs + aftermathMs)
-    life.process.frozenUntil = Math.max(life.process.frozenUntil, loop.now + forMs)
+    // A freeze cannot be shortened later, because new deliveries would overtake those that wait for its end.
+    const until = Math.min(loop.now + forMs, weather.faultyMs + 5_000)
+    life.process.frozenUntil = Math.max(life.process.frozenUntil, until)
     const { connection } = life.broker
     if (connection === null || random.chance(0.3)) return
     // The broker hears no heartbeats; when the process goes on, it finds out after it has done other things.
@@ -146,7 +148,7 @@ export class Faults {
 
   /** Everything works from now on, and what was broken is found to be so. */
   #heal(): void {
-    const { loop, machines, tell } = this.#world
+    const { machines, tell } = this.#world
     tell(() => 'faults end')
     this.#world.isFaulty = false
     this.#world.blockedUntil = 0
@@ -155,8 +157,6 @@ export class Faults {
       machine.databaseCutUntil = 0
       machine.skewMs = 0
       machine.trouble(aftermathMs)
-      if (machine.life !== null)
-        machine.life.process.frozenUntil = Math.min(machine.life.process.frozenUntil, loop.now + 5_000)
     }
   }
 }
