@@ -82,6 +82,8 @@ test.each([
   [22_013_520, 'a child that ends an earlier cancel as its parent is rerun is not cancelled again'],
   [41_017_049, 'a backlog is not resent after a takeover from a scheduler whose clock was ahead'],
   [52_012_420, 'a scheduler that stops during a slow batch hands its results to the next owner'],
+  [301_524_446, 'results arrive in order after a freeze that outlasts the faults'],
+  [301_524_922, 'a scheduler that thaws listens for sound workers before it places a waiting retry'],
 ])('seed %i: %s', async (seed) => {
   expect((await simulateSeed(seed)).violation).toBeNull()
 })

@@ -52,6 +52,7 @@ export class Placement {
   #listenedAt: Instant = Infinity
   #heardAt: Instant = Infinity
   #silenceEndedAt: Instant = -Infinity
+  #thawedAt: Instant = -Infinity
   #sweptAt: Instant = 0
   #next: { readonly delayMs: number; readonly cancel: () => void } | null = null
   #isStopped = false
@@ -99,7 +100,9 @@ export class Placement {
     const isIdle = this.#queues.size + this.#assignments.size === 0
     if (this.#isStopped || isIdle || (this.#next !== null && this.#next.delayMs <= delayMs)) return
     this.#next?.cancel()
-    this.#next = { delayMs, cancel: this.#deps.clock.after(delayMs, () => this.#round()) }
+    const { clock } = this.#deps
+    const dueAt = clock.now() + delayMs
+    this.#next = { delayMs, cancel: clock.after(delayMs, () => this.#round(dueAt)) }
   }
 
   #tryEnqueue(attempt: ReadyAttempt): boolean {
@@ -138,9 +141,10 @@ export class Placement {
     )
   }
 
-  #round(): void {
+  #round(dueAt: Instant): void {
     const { broker, workers, clock, cache } = this.#deps
     this.#next = null
+    if (clock.now() - dueAt > listenMs) this.#thawedAt = clock.now()
     // The silence of workers says nothing to a scheduler that cannot hear them.
     if (broker.state !== 'open' || workers?.isListening === false) this.start()
     else {
@@ -193,6 +197,8 @@ export class Placement {
   #selectWorkers(entry: PlacementEntry, demand: Resources | null): Selection | null {
     const { executor, connections, failedOn, since } = entry
     const waitedMs = this.#deps.clock.now() - since
+    // A frozen scheduler hears no worker, however long the attempt waits meanwhile.
+    const listenedMs = Math.min(waitedMs, this.#deps.clock.now() - this.#thawedAt)
     const rankOf = this.health.createRanking(failedOn, waitedMs)
     const isRetry = failedOn.length > 0
     const mayShare = demand === null && connections.length === 0
@@ -213,7 +219,7 @@ export class Placement {
       if (offers.length > 0) return { offers, isRestricted: !mayShare || isSteered }
       if (isUntried && mayShare && this.health.hasUnassignable(executor, accepts))
         return { offers, isRestricted: false, avoids: failedOn }
-      if (isRetry && this.#mayMissWorkers && (this.#isNew || waitedMs < silenceMs)) return null
+      if (isRetry && this.#mayMissWorkers && (this.#isNew || listenedMs < silenceMs)) return null
     }
     return { offers: [], isRestricted: !mayShare }
   }
