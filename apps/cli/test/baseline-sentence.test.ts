@@ -21,11 +21,12 @@ test.each([
 test('the table of metrics ends with a sentence for each operator that has a baseline', () => {
   const operators = [
     { id: 'test', metrics: { ...scores, beats_baseline: 0 }, values: { baseline_label: 'on time' } },
-    { id: 'own', metrics: { accuracy: 0.9 } },
+    { id: 'own', metrics: { accuracy: 0.9 }, values: { baseline_label: 'late' } },
   ]
   expect(metricsTable({ operators }, { columns: 80, paint: (_, text) => text }).split('\n\n')[1]).toBe(
     'test: The model does not clearly beat the baseline: its accuracy is 0.758, and\n  always answering "on time" gives 0.766.',
   )
+  expect(valueLines({ operators }, { columns: 80 })).toEqual(['own.baseline_label = "late"'])
 })
 
 test('a ranking of models is a table, and any other value of that name stays JSON', () => {

@@ -2,6 +2,7 @@
 import type { ItemCountsView, OperatorTaskView, RunView } from '@celeriac/contracts'
 import { rankingSchema } from '@celeriac/contracts/http'
 import { isFinalTaskState, operatorTaskStates } from '@celeriac/core'
+import { baselineSentence } from './baseline-sentence.ts'
 import { localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
 import { rankingLines } from './ranking-lines.ts'
@@ -58,11 +59,14 @@ function describeValue(id: string, name: string, value: unknown, io: TableRoom):
   return `${oneLine(id)}: ${[...rankingLines(ranking, io)].join('\n')}`.split('\n')
 }
 
+/** Leaves out the baseline's label where the sentence below the metrics quotes it. */
 export const valueLines = (run: RunView, io: TableRoom): string[] =>
-  run.operators.flatMap(({ id, values = {}, values_left_out: leftOut = [], values_hidden: isHidden }) =>
-    Object.entries(values)
-      .flatMap(([name, value]) => describeValue(id, name, value, io))
-      .concat(
-        leftOut.map((name) => oneLine(`${id}.${name} is ${isHidden ? 'sensitive' : 'too large to show'}`)),
-      ),
+  run.operators.flatMap(
+    ({ id, metrics, values = {}, values_left_out: leftOut = [], values_hidden: isHidden }) =>
+      Object.entries(values)
+        .filter(([name]) => name !== 'baseline_label' || baselineSentence(metrics) === null)
+        .flatMap(([name, value]) => describeValue(id, name, value, io))
+        .concat(
+          leftOut.map((name) => oneLine(`${id}.${name} is ${isHidden ? 'sensitive' : 'too large to show'}`)),
+        ),
   )

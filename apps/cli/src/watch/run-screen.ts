@@ -36,10 +36,8 @@ export function runScreen(run: RunView, now: number, io: Screen): string[] {
     .flatMap((operator) => decisionHint(run.id, operator) ?? [])
     .slice(0, Math.max(0, Math.min(mostHints, io.rows - linesAround - leastOperators)))
   const room = Math.max(1, io.rows - linesAround - hints.length)
-  const shown = chooseOperators(
-    run.operators,
-    Math.min(room, Math.max(leastOperators, room - linesBelow(run, io))),
-  )
+  const least = run.state === 'succeeded' ? 1 : leastOperators
+  const shown = chooseOperators(run.operators, Math.min(room, Math.max(least, room - linesBelow(run, io))))
   const widths = columnWidths(shown, io.columns)
   return [
     headline(run, now, io),
