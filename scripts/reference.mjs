@@ -120,13 +120,13 @@ function problems({ problemCodes }) {
 
 function metrics(tables) {
   const parts = Object.entries(tables).map(([service, definitions]) => {
-    const rows = definitions.map(({ name, type, labels = {}, help }) => [
+    const rows = definitions.map(({ name, type, labels = {}, help, isSparse }) => [
       `\`celeriac_${name}\``,
       type,
       Object.entries(labels)
         .map(([label, values]) => (values === 'open' ? label : `${label}: ${values.join(', ')}`))
         .join('; ') || '–',
-      help,
+      isSparse ? `${help} Its series appear on first use.` : help,
     ])
     return `## ${service}\n\n${table(['metric', 'type', 'labels', 'meaning'], rows)}`
   })
@@ -136,7 +136,7 @@ ${note}
 Schedulers serve \`/metrics\` on the API port, which needs a token except on loopback. Workers use port 8781.
 \`celeriac standalone\` serves both sets on the API port. The standard \`process_*\` and \`nodejs_*\` metrics are included.
 
-- If a metric lists all its label values, every series starts at 0. Other series appear on first use. Their labels are
+- If a counter or gauge lists all its label values, every series starts at 0, unless noted. Other series appear on first use. Their labels are
   bounded: route patterns, the catalogue's algorithms, and the topology's executors and queues.
 - A metric marked “use max” describes the whole installation, and every scheduler reports it. All others describe one
   process, so sum them.

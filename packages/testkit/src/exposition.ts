@@ -89,7 +89,8 @@ function familyDeviations({ name, type, samples }: MetricFamily, definition: Met
 }
 
 /** Pairs of label and value that exist from the start; where one label is open, no combination does. */
-function knownValues({ labels = {} }: MetricDefinition): (readonly [string, string])[] {
+function knownValues({ type, isSparse, labels = {} }: MetricDefinition): (readonly [string, string])[] {
+  if (type === 'histogram' || isSparse) return []
   const pairs: (readonly [string, string])[] = []
   for (const [label, values] of Object.entries(labels)) {
     if (values === 'open') return []

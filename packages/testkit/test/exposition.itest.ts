@@ -5,6 +5,8 @@ import { expect, test } from 'vitest'
 const table = {
   jobs: { type: 'counter', name: 'jobs_total', help: 'Jobs.', labels: { outcome: ['ok', 'failed'] } },
   time: { type: 'histogram', name: 'job_seconds', help: 'Time.', labels: { queue: 'open' }, buckets: [1] },
+  wait: { type: 'histogram', name: 'wait_seconds', help: 'Wait.', labels: { outcome: ['ok'] } },
+  rare: { type: 'counter', name: 'rare_total', help: 'Rare.', labels: { kind: ['odd'] }, isSparse: true },
   depth: { type: 'gauge', name: 'depth', help: 'Depth.' },
 } as const satisfies MetricTable
 
