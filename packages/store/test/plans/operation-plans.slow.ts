@@ -26,7 +26,7 @@ import { fillNotifications, notificationCases, unusedCases } from './notificatio
 import { irisCases } from './iris-plan-cases.ts'
 import { partitionCases } from './partition-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
-import { runHistoryCases } from './run-history-plan-cases.ts'
+import { fillRunRecords, runHistoryCases } from './run-history-plan-cases.ts'
 import { runSearchCases, runViewCases } from './run-view-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
 import { commitSomething } from './commit-something.ts'
@@ -308,6 +308,7 @@ beforeAll(async () => {
   await fillHistory(database.sql, history)
   await database.sql(`insert into run_tags values ('${finishedRun}', 'baseline'); analyze run_tags`)
   await database.sql(fillFormerNames)
+  await database.sql(fillRunRecords)
   await fillSchedules(database.sql)
   await fillRetention(database.sql)
   await fillNotifications(database.sql)

@@ -2,6 +2,15 @@ import type { Store } from '@celeriac/core'
 
 const declaration = { executor: 'local', declaredAt: 0, hasGpusOrLabels: true }
 
+/** PostgreSQL scans an empty table whatever its indexes, so these get the rows that their triggers would write. */
+export const fillRunRecords = `
+  insert into last_values (run_id, ordinal, dag_id, operator_id, name, key, due_at, read_at, as_of, value, is_sensitive)
+  select id, 0, dag_id, 'fetch', 'cursor', '', finished_at, finished_at, finished_at, '1', false
+  from runs where state = 'succeeded';
+  insert into doubtful_runs select id, id, finished_at, 'read', 'fewer_rows', '' from runs where state = 'succeeded' limit 10000;
+  insert into dataset_files select id, created_at, name, bytes, rows from datasets;
+  analyze last_values, doubtful_runs, dataset_files`
+
 /** Every operation on the history of runs and on resource declarations. */
 export const runHistoryCases = (dagId: string, runId: string) => ({
   listLatestDueRunIds: [
