@@ -63,6 +63,8 @@ export class ToldEnds {
   #onMeta(text: string): void {
     try {
       const { task_id: taskId, status } = decodeMeta(text)
+      // The soak chooses its ids, so a call that fails or is revoked also stores a copy under a key of its own.
+      if (taskId.startsWith('call.') && status !== 'SUCCESS') return
       const code = codes[status]
       if (code !== undefined) this.#onEnd(taskId, status, code)
     } catch (error) {
