@@ -2,7 +2,7 @@ import { Celeriac } from '@celeriac/tasks'
 import { expect } from 'vitest'
 import type { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
-import { hasEditions, type Version } from './version.ts'
+import { hasEditions, readsRevokedLists, type Version } from './version.ts'
 
 /** A new scheduler lists the workers of both versions, and reaches each through its own queue. Workers up to 0.4.0 ignore a pause. */
 export async function checkMixedFleet(api: ApiClient, old: Version): Promise<void> {
@@ -24,15 +24,15 @@ export async function checkMixedFleet(api: ApiClient, old: Version): Promise<voi
   expect(await api.json('POST', '/api/v1/worker-pauses/resume', host)).toMatchObject({ resumed: paused })
 }
 
-/** Stores a revocation that nobody broadcasts. The returned function waits until the workers of both versions know it. */
+/** Stores a revocation that nobody broadcasts. The returned function waits until every worker that can learn it has. */
 export async function leaveUnsentRevocation(
   api: ApiClient,
   sql: (text: string) => Promise<unknown>,
   env: Readonly<Record<string, string>>,
-): Promise<() => Promise<void>> {
+): Promise<(old: Version) => Promise<void>> {
   await api.json('POST', '/api/v1/task-revocations', JSON.stringify({ ids: ['sent'] }))
   await sql(`update task_calls set task_id = 'unsent' where task_id = 'sent'`)
-  return async () => {
+  return async (old) => {
     const app = new Celeriac({
       broker: env['CELERIAC_AMQP_URL'],
       prefix: env['CELERIAC_QUEUE_PREFIX'],
@@ -41,7 +41,8 @@ export async function leaveUnsentRevocation(
     try {
       await until(async () => {
         const lists = [...(await app.control.request('revoked')).values()]
-        expect(lists.map((ids) => ids.includes('unsent'))).toEqual([true, true])
+        expect(lists.map((ids) => ids.includes('sent'))).toEqual([true, true])
+        expect(lists.filter((ids) => ids.includes('unsent'))).toHaveLength(readsRevokedLists(old) ? 2 : 1)
       })
     } finally {
       await app.stop()

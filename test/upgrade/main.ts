@@ -196,9 +196,9 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
     : null
   const secondScheduler = await start(thisVersion, ['scheduler'])
   await untilOwned(secondScheduler, (owned) => owned === 4)
-  await checkRevocation()
+  await checkRevocation(old)
   await checkMixedFleet(apiOf(secondScheduler), old)
-  log('workers of both versions are listed, answer, and have learned a revocation that they missed')
+  log('workers of both versions are listed, answer, and know the revocations')
 
   log('the old scheduler is killed')
   await oldScheduler.stop('SIGKILL')

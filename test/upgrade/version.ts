@@ -13,6 +13,10 @@ export interface Version {
 
 export const thisVersion: Version = { name: 'new', folder: root }
 
+/** Whether its workers accept a list of revoked ids in `hello`, as releases from 0.2.0 do. */
+export const readsRevokedLists = ({ folder }: Version): boolean =>
+  existsSync(join(folder, 'packages/store/migrations/0019_partition_layout.sql'))
+
 /** Whether it has waits, items, child runs, approvals and the task history, as releases from 0.3.0 do. */
 export const hasWorkflows = ({ folder }: Version): boolean =>
   existsSync(join(folder, 'packages/store/migrations/0034_run_annotations.sql'))
