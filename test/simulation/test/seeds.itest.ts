@@ -84,6 +84,7 @@ test.each([
   [52_012_420, 'a scheduler that stops during a slow batch hands its results to the next owner'],
   [301_524_446, 'results arrive in order after a freeze that outlasts the faults'],
   [301_524_922, 'a scheduler that thaws listens for sound workers before it places a waiting retry'],
+  [600_005_770, 'a new owner learns the host of a failure before it places the retry'],
 ])('seed %i: %s', async (seed) => {
   expect((await simulateSeed(seed)).violation).toBeNull()
 })

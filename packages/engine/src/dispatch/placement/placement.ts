@@ -201,6 +201,9 @@ export class Placement {
     const listenedMs = Math.min(waitedMs, this.#deps.clock.now() - this.#thawedAt)
     const rankOf = this.health.createRanking(failedOn, waitedMs)
     const isRetry = failedOn.length > 0
+    const awaitsWorkers = isRetry && this.#mayMissWorkers && (this.#isNew || listenedMs < silenceMs)
+    // Only its offer tells on which host a worker has failed.
+    if (awaitsWorkers && failedOn.some((worker) => this.#offers.of(worker) === undefined)) return null
     const mayShare = demand === null && connections.length === 0
     for (const rank of isRetry ? workerRanks : (['preferred', 'set_aside'] as const)) {
       if (rank === 'set_aside' && mayShare) break
@@ -219,7 +222,7 @@ export class Placement {
       if (offers.length > 0) return { offers, isRestricted: !mayShare || isSteered }
       if (isUntried && mayShare && this.health.hasUnassignable(executor, accepts))
         return { offers, isRestricted: false, avoids: failedOn }
-      if (isRetry && this.#mayMissWorkers && (this.#isNew || listenedMs < silenceMs)) return null
+      if (awaitsWorkers) return null
     }
     return { offers: [], isRestricted: !mayShare }
   }
