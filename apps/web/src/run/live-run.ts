@@ -43,19 +43,27 @@ export const useRunPart = <T>({ state, version }: RunView, request: ApiRequest<T
     refetchInterval: isFinalRun(state) ? false : 2_000,
   })
 
-function keepUpToDate(id: string, signal: AbortSignal): void {
+export function keepUpToDate(id: string, signal: AbortSignal): void {
   let waiting: RunEventView[] = []
   /** Told while the run was being read: its answer may be older. */
   let sinceRead: RunEventView[] = []
   let drawing: ReturnType<typeof setTimeout> | undefined
   let isReading = false
 
+  const readAgain = (): void => void queryClient.invalidateQueries({ queryKey: runKey(id) })
+  const show = (run: RunView): void => {
+    queryClient.setQueryData<RunView>(runKey(id), run)
+    // A final state stops the following, but the events that led to it carry no outputs.
+    if (isFinalRun(run.state)) readAgain()
+  }
   const draw = (): void => {
     drawing = undefined
     const events = waiting
     waiting = []
-    const now = queryClient.setQueryData<RunView>(runKey(id), (old) => old && withEvents(old, events))
-    if (now !== undefined && saysMoreNow(events)) void read(readEveryMs(now.operators.length))
+    const old = queryClient.getQueryData<RunView>(runKey(id))
+    if (old === undefined) return
+    show(withEvents(old, events))
+    if (saysMoreNow(events)) void read(readEveryMs(old.operators.length))
   }
   const read = async (thenWaitMs: number): Promise<void> => {
     if (isReading) return
@@ -63,8 +71,7 @@ function keepUpToDate(id: string, signal: AbortSignal): void {
     await pause(Math.min(thenWaitMs, 300), signal)
     sinceRead = []
     const fresh = await api.getRun(id, { signal }).catch(() => null)
-    if (fresh !== null && !signal.aborted)
-      queryClient.setQueryData<RunView>(runKey(id), withEvents(fresh, sinceRead))
+    if (fresh !== null && !signal.aborted) show(withEvents(fresh, sinceRead))
     await pause(thenWaitMs, signal)
     isReading = false
   }
@@ -74,14 +81,11 @@ function keepUpToDate(id: string, signal: AbortSignal): void {
     if (event.event === 'end') {
       // The whole of it, once more: nobody tells of it any more.
       clearTimeout(drawing)
-      void queryClient.invalidateQueries({ queryKey: runKey(id) })
+      readAgain()
     } else drawing ??= setTimeout(draw, drawEveryMs)
   }
   signal.addEventListener('abort', () => clearTimeout(drawing), { once: true })
-  void followRun(id, signal, {
-    onEvent,
-    onGap: () => void queryClient.invalidateQueries({ queryKey: runKey(id) }),
-  })
+  void followRun(id, signal, { onEvent, onGap: readAgain })
 }
 
 /** The operators of a run for its graph: each one drawn hears of itself alone. For one run as long as it is shown. */

@@ -1,0 +1,35 @@
+import { afterEach, expect, test, vi } from 'vitest'
+import { api } from '../../src/api/client.ts'
+import { queryClient } from '../../src/api/queries.ts'
+import { keepUpToDate, runKey } from '../../src/run/live-run.ts'
+
+const running = { id: 'r', state: 'running', operators: [{ id: 'fit', state: 'running', outputs: {} }] }
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
+
+afterEach(() => {
+  queryClient.clear()
+  vi.restoreAllMocks()
+  vi.useRealTimers()
+})
+
+test.each([
+  ['the last event is late', 60_000],
+  ['an earlier read answers after the last event', 0],
+])('a run that events have ended is read again for its outputs, even if %s', async (_, endAfterMs) => {
+  vi.useFakeTimers()
+  vi.spyOn(api, 'getRun').mockImplementation(() => sleep(1_000).then(() => running))
+  vi.spyOn(api, 'watchRun').mockImplementation(async function* () {
+    yield { event: 'operator', data: { id: 'fit', state: 'succeeded', error: null } }
+    await sleep(600)
+    yield { event: 'run', data: { state: 'succeeded' } }
+    await sleep(endAfterMs)
+    yield { event: 'end', data: { state: 'succeeded' } }
+  })
+  queryClient.setQueryData(runKey('r'), running)
+  keepUpToDate('r', new AbortController().signal)
+  await vi.advanceTimersByTimeAsync(endAfterMs > 0 ? 1_000 : 2_000)
+  expect(queryClient.getQueryState(runKey('r'))).toMatchObject({
+    data: { state: 'succeeded' },
+    isInvalidated: true,
+  })
+})
