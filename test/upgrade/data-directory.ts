@@ -111,7 +111,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     await api.waitFor(again.id, ['succeeded'])
     const named = await api.submit(`edition: 2027${document.replace('data_id: 7', 'dataset: kinds')}`)
     await api.waitFor(named.id, ['succeeded'])
-    await cacheOldData(api)
+    await cacheOldData(api, old)
     const replaced = await api.json<{ id: number }>(
       'POST',
       '/api/v1/datasets?id=kinds&replace=true',

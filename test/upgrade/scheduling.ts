@@ -1,5 +1,6 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { ApiClient } from '../support/api-client.ts'
+import { readNumber, thisVersion, type Version } from './version.ts'
 
 const document = `
 name: upgrade-scheduling
@@ -24,9 +25,11 @@ export async function runWithScheduling(api: ApiClient): Promise<string> {
 }
 
 /** A data set that the old version stored has a key in the cache like any other. */
-export async function cacheOldData(api: ApiClient): Promise<void> {
+export async function cacheOldData(api: ApiClient, old: Version): Promise<void> {
   const first = await runWithScheduling(api)
   const second = await runWithScheduling(api)
-  const { operators } = await api.json<{ operators: { reuse?: unknown }[] }>('GET', `/api/v1/runs/${second}`)
-  deepStrictEqual(operators[0]?.reuse, { kind: 'hit', run: first })
+  const readReuse = async (id: string) => (await api.json('GET', `/api/v1/runs/${id}`)).operators[0].reuse
+  // Until the version number changes, the entry that the latest release has stored is still valid.
+  const origin = readNumber(old) === readNumber(thisVersion) ? (await readReuse(first)).run : undefined
+  deepStrictEqual(await readReuse(second), { kind: 'hit', run: origin ?? first })
 }

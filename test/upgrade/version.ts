@@ -1,6 +1,6 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort, root } from '../support/processes.ts'
 import { until } from '../support/until.ts'
@@ -12,6 +12,9 @@ export interface Version {
 }
 
 export const thisVersion: Version = { name: 'new', folder: root }
+
+export const readNumber = ({ folder }: Version): string =>
+  JSON.parse(readFileSync(join(folder, 'apps/cli/package.json'), 'utf8')).version
 
 /** Whether its workers accept a list of revoked ids in `hello`, as releases from 0.2.0 do. */
 export const readsRevokedLists = ({ folder }: Version): boolean =>
