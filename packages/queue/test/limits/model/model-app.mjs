@@ -65,6 +65,7 @@ export function createModelApp({ options, tasks, hasSchedule, worker, report, no
     void report({
       event: 'fired',
       id: request.id,
+      worker,
       dueAt: Date.parse(request.headers.celeriac_due),
       at: now(),
     })

@@ -159,7 +159,7 @@ export class Player {
     const model = this.#model
     this.#note(`${worker}: ${how}`)
     if (how !== 'stop') model.loseWorker(worker, this.#session.now())
-    if (how !== 'stop') this.#firings.losses++
+    if (how !== 'stop') this.#firings.lost.add(worker)
     const ended = this.#session.end(worker, how)
     this.#stopping.add(worker)
     for (const run of model.runs) if (run.worker === worker && isOpen(run)) this.#release(run)
@@ -244,7 +244,7 @@ export class Player {
       this.wasStarved ||= !model.isWiped
       model.end(run, 'lost', this.#session.now())
     } else if (report.event === 'fired') {
-      model.faults.push(...this.#firings.note(report.dueAt, report.id, report.at))
+      model.faults.push(...this.#firings.note(report))
     } else if (report.event === 'returned') {
       this.#note(`${report.id} is sent to the end of its queue`)
       model.sendBack(report.id)

@@ -2,24 +2,27 @@
 const everyMs = 1_000
 
 export class Firings {
-  /** Each worker that is killed or aborted may repeat a due time. */
-  losses = 0
-  readonly #ids = new Map<number, string[]>();
+  /** The workers that were killed or aborted. */
+  readonly lost = new Set<string>()
+  readonly #runs = new Map<number, { id: string; worker: string }[]>();
 
-  *note(dueAt: number, taskId: string, at: number): Generator<string> {
-    const ids = [...(this.#ids.get(dueAt) ?? []), taskId]
-    this.#ids.set(dueAt, ids)
+  *note({ dueAt, id, worker, at }): Generator<string> {
+    const runs = [...(this.#runs.get(dueAt) ?? []), { id, worker }]
+    this.#runs.set(dueAt, runs)
     if (at < dueAt) yield `schedule: ${dueAt} fired ${dueAt - at} ms early`
-    if (ids[0] !== taskId) yield `schedule: ${dueAt} fired under two ids`
-    if (ids.length > 1 + this.losses) yield `schedule: ${dueAt} fired again, and no worker was lost with it`
+    if (runs[0].id !== id) yield `schedule: ${dueAt} fired under two ids`
+    const workers = runs.map((run) => run.worker)
+    // A lost worker may leave a due time unconfirmed. If it also ran that call, the broker may deliver it again too.
+    const repeats = this.lost.size + [...this.lost].filter((name) => workers.includes(name)).length
+    if (runs.length > 1 + repeats) yield `schedule: ${dueAt} fired too often, on ${workers.join(', ')}`
   }
 
   /** No due time is missing between the first that fired and this time. */
   findOwed(until: number): string[] {
-    if (this.#ids.size === 0) return ['the schedule must fire']
+    if (this.#runs.size === 0) return ['the schedule must fire']
     const owed = []
-    for (let dueAt = Math.min(...this.#ids.keys()); dueAt <= until; dueAt += everyMs)
-      if (!this.#ids.has(dueAt)) owed.push(`the due time ${dueAt} must fire`)
+    for (let dueAt = Math.min(...this.#runs.keys()); dueAt <= until; dueAt += everyMs)
+      if (!this.#runs.has(dueAt)) owed.push(`the due time ${dueAt} must fire`)
     return owed
   }
 }
