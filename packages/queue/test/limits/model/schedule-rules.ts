@@ -2,7 +2,7 @@
 const everyMs = 1_000
 
 export class Firings {
-  /** The workers that were killed or aborted. */
+  /** Each worker that is killed or aborted may repeat a due time. */
   readonly lost = new Set<string>()
   readonly #runs = new Map<number, { id: string; worker: string }[]>();
 
@@ -12,9 +12,7 @@ export class Firings {
     if (at < dueAt) yield `schedule: ${dueAt} fired ${dueAt - at} ms early`
     if (runs[0].id !== id) yield `schedule: ${dueAt} fired under two ids`
     const workers = runs.map((run) => run.worker)
-    // A lost worker may leave a due time unconfirmed. If it also ran that call, the broker may deliver it again too.
-    const repeats = this.lost.size + [...this.lost].filter((name) => workers.includes(name)).length
-    if (runs.length > 1 + repeats) yield `schedule: ${dueAt} fired too often, on ${workers.join(', ')}`
+    if (runs.length > 1 + this.lost.size) yield `schedule: ${dueAt} fired too often, on ${workers.join(', ')}`
   }
 
   /** No due time is missing between the first that fired and this time. */
