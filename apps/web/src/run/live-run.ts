@@ -74,6 +74,8 @@ export function keepUpToDate(id: string, signal: AbortSignal): void {
     if (fresh !== null && !signal.aborted) show(withEvents(fresh, sinceRead))
     await pause(thenWaitMs, signal)
     isReading = false
+    // The answer lacks the outputs of operators that ended after the request.
+    if (!signal.aborted && saysMoreNow(sinceRead)) void read(thenWaitMs)
   }
   const onEvent = (event: RunEventView): void => {
     waiting.push(event)

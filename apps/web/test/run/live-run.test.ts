@@ -33,3 +33,34 @@ test.each([
     isInvalidated: true,
   })
 })
+
+test.each([
+  ['while the run is being read', 800],
+  ['just after a read', 2_000],
+])('an operator that ends %s gets its outputs while the run goes on', async (_, endAfterMs) => {
+  vi.useFakeTimers()
+  const stored = {
+    id: 'r',
+    state: 'running',
+    operators: ['read', 'split', 'fit'].map((id) => ({ id, state: 'running', outputs: {} })),
+  }
+  const end = (index: number) => {
+    const { id } = Object.assign(stored.operators[index], { state: 'succeeded', outputs: { 0: 'table' } })
+    return { event: 'operator', data: { id, state: 'succeeded', error: null } }
+  }
+  const getRun = vi.spyOn(api, 'getRun').mockImplementation(() => {
+    const answer = structuredClone(stored)
+    return sleep(1_000).then(() => answer)
+  })
+  vi.spyOn(api, 'watchRun').mockImplementation(async function* () {
+    yield end(0)
+    await sleep(endAfterMs)
+    yield end(1)
+    await sleep(3_600_000)
+  })
+  queryClient.setQueryData(runKey('r'), structuredClone(stored))
+  keepUpToDate('r', new AbortController().signal)
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(queryClient.getQueryData(runKey('r'))).toMatchObject(stored)
+  expect(getRun).toHaveBeenCalledTimes(2)
+})
