@@ -9,7 +9,7 @@ export interface ScheduleRecordDeps {
   readonly logger: Logger
   readonly askStore: <Result>(ask: (store: TaskLimitStore) => Promise<Result>) => Promise<Result>
   /** Resolves when the broker has the call. */
-  readonly publish: (dueAt: Instant) => Promise<void>
+  readonly publish: (dueAt: Instant, isResent: boolean) => Promise<void>
 }
 
 /** The record outlives its next due time by this long. After that, the schedule counts as new. */
@@ -54,8 +54,9 @@ export class ScheduleRecord {
           'a schedule has missed due times; only the latest is fired',
         )
       if (due.length === 0) return lookAgainAt - now
-      if (stored?.pending) logger.warn({ due: due.map(isoOf) }, 'an unconfirmed due time is sent again')
-      await Promise.all(due.map(publish))
+      const isResent = Boolean(stored?.pending)
+      if (isResent) logger.warn({ due: due.map(isoOf) }, 'an unconfirmed due time is sent again')
+      await Promise.all(due.map((dueAt) => publish(dueAt, isResent)))
       this.#publishedAt = due.at(-1)
     }
   }

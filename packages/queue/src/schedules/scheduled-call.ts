@@ -11,8 +11,18 @@ export interface ScheduledCallDeps extends WorkerNode {
   readonly destinations: Destinations
 }
 
+interface Firing {
+  readonly key: string
+  readonly task: string
+  readonly dueAt: Instant
+  /** An earlier publication of this due time may have reached the broker. */
+  readonly isResent: boolean
+}
+
 /** Holds the due time in ISO 8601, for the handler. */
 const dueHeader = 'celeriac_due'
+/** Makes the worker check whether the first call of this due time has ended. */
+export const resentHeader = 'celeriac_resent'
 const idNamespace = '6f1d5c0e-8a47-4b39-9d52-3c7e0b6a41f8'
 
 /**
@@ -20,7 +30,7 @@ const idNamespace = '6f1d5c0e-8a47-4b39-9d52-3c7e0b6a41f8'
  * @throws AppError BROKER_UNROUTABLE, BROKER_UNAVAILABLE
  */
 export async function publishScheduledCall(
-  { key, task, dueAt }: { readonly key: string; readonly task: string; readonly dueAt: Instant },
+  { key, task, dueAt, isResent }: Firing,
   { app, destinations, publisher, clock }: ScheduledCallDeps,
 ): Promise<void> {
   const newId = (): string => derivedId(`${key} ${dueAt}`, idNamespace)
@@ -30,7 +40,11 @@ export async function publishScheduledCall(
     { newId, replyTo: null, current: null },
   ).steps
   if (step?.kind !== 'publish') throw new TypeError('the call of one task is one publication')
-  const headers = { [dueHeader]: isoOf(dueAt), [callHeader]: writeIdentity(dueAt) }
+  const headers = {
+    [dueHeader]: isoOf(dueAt),
+    [callHeader]: writeIdentity(dueAt),
+    ...(isResent && { [resentHeader]: true }),
+  }
   const message = app.messageOf({ ...step, call: { ...step.call, headers } }, clock.now())
   let outcome = await publisher.send(message)
   if (outcome === 'unroutable' && (await destinations.createQueuesFor(message)))

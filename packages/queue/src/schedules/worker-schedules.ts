@@ -92,7 +92,8 @@ export class WorkerSchedules {
       logger,
       times: await readSchedule(task, schedule, logger),
       askStore: (ask) => this.#askStore(ask),
-      publish: (dueAt) => this.#limit(publishScheduledCall({ key, task: name, dueAt }, this.#deps), 'broker'),
+      publish: (dueAt, isResent) =>
+        this.#limit(publishScheduledCall({ key, task: name, dueAt, isResent }, this.#deps), 'broker'),
     })
     const entry = { record, logger, loop: new Loop(), reportedAt: -Infinity }
     this.#entries.set(name, entry)

@@ -13,7 +13,7 @@ async function createFleet() {
   const fleet = await limitedApp()
   const startedAt = fleet.clock.now()
   const [due, ids]: [number[], string[]] = [[], []]
-  const deploy = async (schedule?: TaskSchedule, limitStore = fleet.limitStore) => {
+  const deploy = async (schedule?: TaskSchedule, limitStore = fleet.limitStore, workMs = 0) => {
     const app = await fleet.createApp({ limitStore })
     app.task(
       'tick',
@@ -21,6 +21,7 @@ async function createFleet() {
       (_, { request }) => {
         due.push((Date.parse(request.headers['celeriac_due'] as string) - startedAt) / 1_000)
         ids.push(request.id)
+        return workMs > 0 ? fleet.work(workMs) : undefined
       },
       { schedule },
     )
@@ -38,28 +39,50 @@ describe('a schedule beside its task', () => {
     expect(logs).toEqual([])
   })
 
-  it.each(range(1, 10))('loses no due time if its worker dies at step %i of a firing', async (last) => {
-    const { deploy, wait, due, ids, limitStore } = await createFleet()
-    let left = Infinity
-    const step = () => (--left > 0 ? Promise.resolve() : new Promise(() => {}))
-    const dying = new Proxy(limitStore, {
-      get: (store, name) =>
-        name === 'readRecord' || name === 'swapRecord'
-          ? (given: never) =>
-              step()
-                .then(async () => store[name](given))
-                .then((answer) => step().then(() => answer))
-          : Reflect.get(store, name),
+  describe.each([
+    ['repeats no call that has ended', 0, 0],
+    ['repeats a running call once at most', 500, 1],
+  ])('loses no due time and %s', (_, workMs, repeats) => {
+    it.each(range(1, 10))('if its worker dies at step %i of a firing', async (last) => {
+      const { deploy, wait, due, ids, limitStore } = await createFleet()
+      let left = Infinity
+      const step = () => (--left > 0 ? Promise.resolve() : new Promise(() => {}))
+      const dying = new Proxy(limitStore, {
+        get: (store, name) =>
+          name === 'readRecord' || name === 'swapRecord'
+            ? (given: never) =>
+                step()
+                  .then(async () => store[name](given))
+                  .then((answer) => step().then(() => answer))
+            : Reflect.get(store, name),
+      })
+      const { worker } = await deploy({ every: 2 }, dying, workMs)
+      left = last
+      await wait(2)
+      await worker.abort()
+      await deploy({ every: 2 })
+      await wait(18)
+      expect([...new Set(due)]).toEqual(range(2, 20, 2))
+      expect(new Set(ids).size).toBe(10)
+      expect(due.length).toBeLessThanOrEqual(10 + repeats)
     })
-    const { worker } = await deploy({ every: 2 }, dying)
-    left = last
-    await wait(2)
-    await worker.abort()
-    await deploy({ every: 2 })
-    await wait(18)
-    expect([...new Set(due)]).toEqual(range(2, 20, 2))
-    expect(new Set(ids).size).toBe(10)
-    expect(due.length).toBeLessThanOrEqual(11)
+  })
+
+  it.each([
+    ['has ended', 0],
+    ['is still running', 60_000],
+  ])('runs a call once if its confirmation is lost and it %s when it is resent', async (_, workMs) => {
+    const { deploy, wait, due, logs, limitStore } = await createFleet()
+    const { broker } = await deploy({ every: 100 }, limitStore, workMs)
+    const publish = broker.publish.bind(broker)
+    broker.publish = (messages) => {
+      if (!messages.some(({ headers }) => headers?.['task'] === 'tick')) return publish(messages)
+      broker.publish = publish
+      return publish(messages).then(() => new Promise(() => {}))
+    }
+    await wait(190)
+    expect(logs).toContainEqual(expect.objectContaining({ msg: 'an unconfirmed due time is sent again' }))
+    expect(due).toEqual([100])
   })
 
   it("loses no due time that is a fraction of a millisecond ahead by the store's clock", async () => {

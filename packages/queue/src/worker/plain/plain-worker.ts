@@ -10,6 +10,7 @@ import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { StoredRevocations } from '../../revocation/stored-revocations.ts'
+import { resentHeader } from '../../schedules/scheduled-call.ts'
 import { WorkerSchedules } from '../../schedules/worker-schedules.ts'
 import { isExpired } from '../delivery/received-task.ts'
 import { returnUnstarted } from '../delivery/redelivery.ts'
@@ -287,7 +288,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   #start(received: PlainTask): void | Promise<void> {
-    if (received.returns === 0) return this.#run(received, this.#poolFor(received))
+    if (received.returns === 0 && received.call.headers[resentHeader] !== true)
+      return this.#run(received, this.#poolFor(received))
     return received.task.options.deduplicate === false
       ? this.#runAgain(received)
       : this.#runUnlessEnded(received)
@@ -353,7 +355,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     else received.cancelTimer = this.options.clock.after(waitMs, then)
   }
 
-  /** A task that was delivered before may have ended before its worker could acknowledge it. */
+  /** A call may have ended before its worker could acknowledge it, or before a schedule resent it. */
   async #runUnlessEnded(received: PlainTask): Promise<void> {
     const acknowledgement = await new TaskRun(received, this.#deps).repeatStoredEnd()
     if (acknowledgement === null) return this.#runAgain(received)
@@ -367,7 +369,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     const pool = this.#poolFor(received)
     // Children do not know the built-in tasks.
     const canKillWorker = pool.isolation !== 'process' && this.options.app.tasks.find(received.name) !== null
-    if (this.#quarantine === undefined || !canKillWorker) return this.#run(received, pool)
+    if (this.#quarantine === undefined || !canKillWorker || received.returns === 0)
+      return this.#run(received, pool)
     return this.#quarantine.run(received, pool, (chosen) => this.#run(received, chosen))
   }
 
