@@ -6,6 +6,8 @@ import { until } from '../support/until.ts'
 import { OpenLoad } from './open-load.ts'
 import type { Outages } from './outages.ts'
 
+// A download blocks this process and the fleet's proxies in it, so it must end before the fleet starts.
+const { prometheus } = ensurePrometheus()
 const model = 'iris-kmeans'
 const row = { sepal_len: 5, sepal_width: 3, petal_len: 1, petal_width: 1 }
 const tensor = { name: 'rows', shape: [1, 4], datatype: 'FP64', data: Object.values(row) }
@@ -52,7 +54,7 @@ export class DatabaseDrill {
     const leaked = await createToken({ name: 'leaked', role: 'viewer', scopes: ['read'] })
     const hostsOf = (members: readonly Member[]) => members.map(({ url }) => new URL(url).host)
     this.#prometheus = await PrometheusServer.start({
-      command: ensurePrometheus().prometheus,
+      command: prometheus,
       token: this.#viewer,
       targets: { 'celeriac-scheduler': hostsOf(fleet.schedulers), 'celeriac-worker': hostsOf(fleet.workers) },
       speedUp: 10,
