@@ -149,9 +149,11 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
 
   test('clients that read JSON inside of JSON are served beside', async () => {
     await platform.startScheduler({ CELERIAC_COMPAT_DOUBLE_JSON: 'true' })
-    const old = new ArticlesClient(platform.schedulers.at(-1)!.url, (text) =>
-      JSON.parse(JSON.parse(text) as string),
-    )
+    const old = new ArticlesClient(platform.schedulers.at(-1)!.url, (text) => {
+      const inner = JSON.parse(text)
+      expect(inner, text).toBeTypeOf('string')
+      return JSON.parse(inner)
+    })
     old.token = 'test-token'
     const { training } = await old.train('3')
     expect([training.status, training.result.length]).toEqual(['SUCCESS', 150])
