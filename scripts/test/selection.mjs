@@ -15,7 +15,7 @@ const tierSuffixes = {
   default: /(\.(test|smoke)\.ts|_unit\.py)$/,
 }
 
-/** Files that run together. The first match counts. `shards` keeps each shard below 20 minutes on two cores. */
+/** Files that run together. The first match counts. `shards` keeps each shard within a nightly job's hour on two cores. */
 export const parts = {
   unit: { files: /\.test\.ts$/, what: 'pure code, no servers' },
   smoke: { files: /\.smoke\.ts$/, what: 'the main job, from an upload to a prediction' },
