@@ -81,7 +81,9 @@ test('a user id without a name is asked for one at login', async () => {
 })
 
 test('a dispatcher, such as that of a proxy, gets the request', async () => {
-  const preamble = `globalThis[Symbol.for('undici.globalDispatcher.1')] = { dispatch() { console.log('dispatched'); process.exit() } }`
+  // Node.js 26 has undici 8, which keeps its dispatcher under another symbol.
+  const version = Number.parseInt(process.versions.undici) < 8 ? 1 : 2
+  const preamble = `globalThis[Symbol.for('undici.globalDispatcher.${version}')] = { dispatch() { console.log('dispatched'); process.exit() } }`
   expect((await observe(await serveRuns(), preamble)).stdout).toContain('dispatched')
 })
 
