@@ -271,7 +271,8 @@ test('ready tasks whose publishing broke are published later', async () => {
 
 test('a message that breaks its reader is parked, not tried for ever', async () => {
   await harness.startEngine('s1')
-  const nested = '['.repeat(100_000) + ']'.repeat(100_000)
+  // JSON.stringify of Node.js 26 overflows the stack only on its slow path, which a numeric key selects.
+  const nested = `[{"0":${'['.repeat(100_000)}${']'.repeat(100_000)}}]`
   const body = `{"task_id":"x","status":"FAILURE","result":{"exc_type":"E","exc_message":${nested}}}`
   await harness.client.publish([
     { exchange: '', routingKey: topology.eventQueue(3), body: new TextEncoder().encode(body) },
