@@ -4,6 +4,7 @@ import type { Database, Statement, StoreLogger } from './database.ts'
 const mostTransactions = 2_000
 
 // Every role may read `backend_xmin`. The snapshot of a vacuum holds nothing back, and autovacuum has no user.
+// A writer in any database makes the snapshot of this query as old as its own, so this session loses a tie.
 const findOldSnapshot: Statement = {
   name: 'find_old_snapshot',
   text: `
@@ -11,7 +12,7 @@ const findOldSnapshot: Statement = {
     from pg_stat_activity
     where (datname = current_database() or datname is null) and usesysid is not null
       and greatest(age(backend_xmin), age(backend_xid)) >= ${mostTransactions}
-    order by transactions desc limit 1`,
+    order by transactions desc, pid = pg_backend_pid() limit 1`,
 }
 
 /**

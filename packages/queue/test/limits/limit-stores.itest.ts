@@ -45,16 +45,27 @@ exerciseLineStore('a Redis that evicts', openEvictingRedis)
 exerciseLimitStore('PostgreSQL', openPostgres)
 exerciseLineStore('PostgreSQL', openPostgres)
 
-it('warns once of a transaction that keeps PostgreSQL from reusing rows', async () => {
-  const [database, warn] = [await createTestDatabase(), vi.fn()]
+it.each([
+  ['alone', 'select 1'],
+  ['beside a writer in another database', 'select txid_current()'],
+])('warns once of a transaction that keeps PostgreSQL from reusing rows, %s', async (_, elsewhere) => {
+  const [database, other, warn] = [await createTestDatabase(), await createTestDatabase(), vi.fn()]
   const store = createPgTaskLimitStore({ url: database.url, logger: { warn } })
   const report = new PgDatabase({ url: database.url, applicationName: 'report' })
-  onTestFinished(() => Promise.all([store.stop(), report.close()]).then(() => database.drop()))
-  await Promise.all([store.start(), report.open()])
-  await report.script(async (run) => {
-    await run('set transaction isolation level repeatable read; select 1')
-    await database.sql('do $$ begin for n in 1..2000 loop perform txid_current(); commit; end loop; end $$')
-    for (let count = 0; count < 3; count++) await store.removeExpired(1)
+  const neighbor = new PgDatabase({ url: other.url })
+  onTestFinished(async () => {
+    await Promise.all([store.stop(), report.close(), neighbor.close()])
+    await Promise.all([database.drop(), other.drop()])
+  })
+  await store.start()
+  await Promise.all([report.open(), neighbor.open()])
+  await neighbor.script(async (runElsewhere) => {
+    await runElsewhere(elsewhere)
+    await report.script(async (run) => {
+      await run('set transaction isolation level repeatable read; select 1')
+      await database.sql('do $$ begin for n in 1..2000 loop perform txid_current(); commit; end loop; end $$')
+      for (let count = 0; count < 3; count++) await store.removeExpired(1)
+    })
   })
   expect(warn.mock.calls).toMatchObject([[{ backend: { application: 'report' } }, expect.any(String)]])
 })
