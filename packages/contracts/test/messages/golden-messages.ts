@@ -4,7 +4,15 @@ import type { Delivery, JsonObject } from '@celeriac/core'
 import * as contracts from '../../src/index.ts'
 
 /** Messages as earlier versions wrote them, by commit: what lies in the queues while an installation is upgraded. */
-export const commits = ['9cd8366', '9afefee', 'e50da97', 'd37ee63', '304f33d8', '85b453b2'] as const
+export const commits = [
+  '9cd8366',
+  '9afefee',
+  'e50da97',
+  'd37ee63',
+  '304f33d8',
+  '85b453b2',
+  'b2e3b9d1',
+] as const
 export type GoldenMessage = JsonObject & { readonly body: JsonObject }
 
 export const golden = (commit: string): Readonly<Record<string, GoldenMessage>> =>
@@ -69,7 +77,7 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'connection check reply': replyOf(contracts.connectionCheckReplySchema),
   'preview request': requestOf(contracts.previewRequestSchema),
   'preview reply': replyOf(contracts.previewReplySchema),
-  // These came after 85b453b2.
+  // These were first recorded for b2e3b9d1.
   'retried task': ({ headers }) => headers[contracts.avoidHeader],
   'stamped call': ({ headers }) => parseStamp(headers[callHeader], headers['id']),
   'step succeeded': contracts.decodeTaskMessage,
