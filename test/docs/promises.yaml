@@ -24,8 +24,8 @@ pages:
           - packages/core/test/advance.test.ts > a result of an earlier attempt, a second result and a late start are ignored
       - says: [Operators run at least once]
         tests:
-          - packages/operators/tests/test_commit_races_unit.py > test_the_second_execution_reports_the_first_and_removes_what_is_its_own
-          - packages/operators/tests/test_commit_races_unit.py > test_executions_that_write_at_the_same_time_never_mix_their_files
+          - packages/operators/tests/artifact_store/test_commit_races_unit.py > test_the_second_execution_reports_the_first_and_removes_what_is_its_own
+          - packages/operators/tests/artifact_store/test_commit_races_unit.py > test_executions_that_write_at_the_same_time_never_mix_their_files
           - test/chaos/ledger-s3.chaos.ts > without a shared directory and with MinIO killed too, every run ends right and every operator takes effect once
       - says: [Each run has one writer]
         tests:
@@ -69,8 +69,8 @@ pages:
         tests:
           - packages/core/test/advance.test.ts > a failure that is not retryable fails at once
           - packages/executors/test/local/python.itest.ts > an algorithm that does not exist and a parameter that is not valid are not retried
-          - packages/operators/tests/test_runner.py > test_failures_are_results
-          - packages/operators/tests/test_runner.py > test_the_soft_time_limit_raises_in_the_operator
+          - packages/operators/tests/process_pool/test_runner.py > test_failures_are_results
+          - packages/operators/tests/process_pool/test_runner.py > test_the_soft_time_limit_raises_in_the_operator
       - says: [timeout limits]
         tests:
           - packages/engine/test/dispatch/attempt-message.test.ts > an operator is interrupted at its timeout, and killed five seconds later
@@ -176,7 +176,7 @@ pages:
           - apps/worker/test/start-worker.itest.ts > a worker under whose artifacts the disk is full says so, and takes no operators
           - packages/executors/test/operators/pausing.test.ts > a paused worker gives back what did not start, takes nothing, and lets the rest finish
           - 'test/outage/outages.outage.ts > $name: refused with a time to come back, then all goes on'
-          - packages/operators/tests/test_commit_races_unit.py > test_a_full_disk_is_named_and_may_be_tried_again
+          - packages/operators/tests/artifact_store/test_commit_races_unit.py > test_a_full_disk_is_named_and_may_be_tried_again
           - apps/worker/test/artifact-logs.test.ts > a disk that takes nothing costs the log, not the attempt, and is reported once per attempt
     advice:
       - Trigger rules decide
@@ -295,7 +295,7 @@ pages:
           - apps/scheduler/test/starts/private-teams.itest.ts > a private team is closed to requests that read without a GET
           - apps/scheduler/test/starts/private-teams.itest.ts > a private team gives nothing to another team's work, even if a member starts it
           - apps/scheduler/test/starts/private-teams.itest.ts > a private team gives nothing to the schedules, events and child runs that others had before
-          - packages/operators/tests/test_cache.py > test_isolated_teams_neither_take_nor_quote_the_entries_of_others
+          - packages/operators/tests/artifact_store/test_cache.py > test_isolated_teams_neither_take_nor_quote_the_entries_of_others
       - says: [Only the owning team writes]
         tests:
           - apps/scheduler/test/api/every-route-teams.itest.ts > every writing route has an ownership rule, and only routes that record no change go unchecked
@@ -311,28 +311,28 @@ pages:
         tests:
           - test/e2e/teams.e2e.ts > a reserved connection or write root is closed to the runs, waits, previews and checks of another team
           - apps/worker/test/allow-lists.test.ts > a worker gives a connection only to the runs that its lists allow
-          - packages/operators/tests/test_allow_lists.py > test_a_cache_hit_needs_the_right_to_the_connection
+          - packages/operators/tests/security/test_allow_lists.py > test_a_cache_hit_needs_the_right_to_the_connection
       - says: ['An editor |']
         tests:
-          - packages/operators/tests/test_sql_unit.py > test_a_query_reaches_nothing_else
-          - packages/operators/tests/test_sql_unit.py > test_the_settings_hold_without_the_check_of_the_query
+          - packages/operators/tests/preparing/test_sql_unit.py > test_a_query_reaches_nothing_else
+          - packages/operators/tests/preparing/test_sql_unit.py > test_the_settings_hold_without_the_check_of_the_query
       - says: ['An editor, if']
         tests:
-          - packages/operators/tests/test_spark_guards_unit.py > test_what_a_document_may_not_say_is_refused
+          - packages/operators/tests/clusters/test_spark_guards_unit.py > test_what_a_document_may_not_say_is_refused
       - says: ['An admin, or the role']
         tests:
           - apps/scheduler/test/runs/python-steps.itest.ts > with the code role %s, new code gets %d
           - apps/scheduler/test/runs/python-steps.itest.ts > an editor runs and edits a DAG as long as its code stays, and the audit log has the code
           - 'apps/scheduler/test/models/model-import.itest.ts > an %s with the scopes %j may run code and rerun an import: %s'
-          - packages/operators/tests/test_import_refusals_unit.py > test_a_pickle_is_not_opened_without_the_right_whatever_it_is_called
+          - packages/operators/tests/imported_models/test_import_refusals_unit.py > test_a_pickle_is_not_opened_without_the_right_whatever_it_is_called
           - test/layers/layers.test.ts > %s has no means to run the code of a user or to open a model
           - test/layers/layers.test.ts > %s imports only what is below it and declared
       - says: [Built-in algorithms read]
         tests:
-          - packages/operators/tests/test_read_file_unit.py > test_no_other_uri_is_read
-          - packages/operators/tests/test_s3_files_journey.py > test_only_listed_prefixes_are_reached
-          - packages/operators/tests/test_write_file.py > test_writing_is_denied_by_default
-          - packages/operators/tests/test_write_file.py > test_nothing_is_written_outside_the_roots
+          - packages/operators/tests/files_and_http/test_read_file_unit.py > test_no_other_uri_is_read
+          - packages/operators/tests/artifact_store/test_s3_files_journey.py > test_only_listed_prefixes_are_reached
+          - packages/operators/tests/files_and_http/test_write_file.py > test_writing_is_denied_by_default
+          - packages/operators/tests/files_and_http/test_write_file.py > test_nothing_is_written_outside_the_roots
       - says: [Editors can run]
         tests:
           - apps/scheduler/test/runs/python-steps.itest.ts > an editor runs and edits a DAG as long as its code stays, and the audit log has the code
@@ -475,9 +475,9 @@ pages:
           - test/e2e/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
           - apps/worker/test/masking.test.ts > a secret that the limit of a line cuts is masked
           - apps/worker/test/masking.test.ts > an operator cannot publish the secrets among its sensitive inputs
-          - packages/operators/tests/test_masked_attempts.py > test_a_stock_worker_masks_its_log_and_values
-          - packages/operators/tests/test_masked_attempts.py > test_a_job_masks_the_secrets_of_its_cluster
-          - packages/operators/tests/test_masking_unit.py > test_a_variable_with_a_doubtful_name_is_secret_only_if_its_value_looks_so
+          - packages/operators/tests/security/test_masked_attempts.py > test_a_stock_worker_masks_its_log_and_values
+          - packages/operators/tests/security/test_masked_attempts.py > test_a_job_masks_the_secrets_of_its_cluster
+          - packages/operators/tests/security/test_masking_unit.py > test_a_variable_with_a_doubtful_name_is_secret_only_if_its_value_looks_so
       - says:
           [
             A secret is also masked,
@@ -487,7 +487,7 @@ pages:
             For the connections that,
           ]
         tests:
-          - packages/operators/tests/test_masking_unit.py > test_known_secrets_are_masked
+          - packages/operators/tests/security/test_masking_unit.py > test_known_secrets_are_masked
           - apps/worker/test/masking.test.ts > a value that holds a known secret is masked, with a warning
       - says: [The data directory]
         tests:
@@ -507,13 +507,13 @@ pages:
         tests:
           - test/deploy/images.test.ts > the %s image runs without root, says whether it is ready and ends on SIGTERM
           - test/docs/security.test.ts > Compose runs %s read-only and without privileges
-          - packages/operators/tests/test_telemetry.py > test_the_telemetry_of_onnx_runtime_is_off_before_a_library_loads
+          - packages/operators/tests/security/test_telemetry.py > test_the_telemetry_of_onnx_runtime_is_off_before_a_library_loads
       - says: ['On Linux, a user namespace']
         tests:
-          - packages/operators/tests/test_confined.py > test_an_operator_sees_artifacts_and_files_but_no_secrets
-          - packages/operators/tests/test_confined.py > test_nothing_is_laid_over_a_folder_that_others_may_enter
+          - packages/operators/tests/security/test_confined.py > test_an_operator_sees_artifacts_and_files_but_no_secrets
+          - packages/operators/tests/security/test_confined.py > test_nothing_is_laid_over_a_folder_that_others_may_enter
           - apps/worker/test/python-command.test.ts > with a data directory the processes are started where its secrets are hidden
-          - packages/operators/tests/test_confined.py > test_top_level_files_added_later_stay_hidden_until_a_restart
+          - packages/operators/tests/security/test_confined.py > test_top_level_files_added_later_stay_hidden_until_a_restart
       - says: [Run less trusted code]
         tests:
           - apps/worker/test/config.test.ts > a worker needs the broker only; the rest has defaults
@@ -948,19 +948,19 @@ elsewhere:
       - apps/scheduler/test/starts/teams.itest.ts > with one team, an editor who weakens an approval is warned
   - says: [A served model answers as the trained one]
     tests:
-      - packages/operators/tests/test_served_equals_trained.py > test_every_way_of_scoring_agrees_or_deploy_says_why
-      - packages/operators/tests/test_random_chains.py > test_a_chain_answers_as_the_library_does
+      - packages/operators/tests/serving/test_served_equals_trained.py > test_every_way_of_scoring_agrees_or_deploy_says_why
+      - packages/operators/tests/serving/test_random_chains.py > test_a_chain_answers_as_the_library_does
       - test/e2e/canonical.e2e.ts > models behind random chains answer raw rows as pandas and scikit-learn do
       - test/e2e/canonical.e2e.ts > 1,000 rows, one by one over HTTP, get the probabilities that scikit-learn gives them
   - says: [The golden numbers hold]
     tests:
-      - packages/operators/tests/test_golden_numbers_unit.py > test_standardized_logistic_regression
-      - packages/operators/tests/test_golden_numbers_unit.py > test_logistic_regression_on_raw_columns
-      - packages/operators/tests/test_golden_numbers_unit.py > test_gbdt
-      - packages/operators/tests/test_golden_numbers_unit.py > test_random_forest
-      - packages/operators/tests/test_golden_numbers_unit.py > test_wine_quality
-      - packages/operators/tests/test_golden_numbers_unit.py > test_iris_logistic_regression
-      - packages/operators/tests/test_golden_numbers_unit.py > test_iris_k_means
+      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_standardized_logistic_regression
+      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_logistic_regression_on_raw_columns
+      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_gbdt
+      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_random_forest
+      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_wine_quality
+      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_iris_logistic_regression
+      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_iris_k_means
       - test/smoke/main-job.smoke.ts > the credit DAG runs verbatim on an upload, and its evaluation is that of scikit-learn
   - says: [The table of ways to start a run is true]
     tests:
@@ -1088,9 +1088,9 @@ elsewhere:
   - says: [A run gives what your code gives when you call it]
     tests:
       - test/e2e/differential.journey.ts > %s
-      - packages/operators/tests/test_step_models.py > test_the_predict_operator_gives_the_objects_own_answers
-      - packages/operators/tests/test_step_models.py > test_a_deployment_gives_the_objects_own_answers
-      - packages/operators/tests/test_served_steps.py > test_raw_rows_get_the_scores_of_training
+      - packages/operators/tests/python_operators/test_step_models.py > test_the_predict_operator_gives_the_objects_own_answers
+      - packages/operators/tests/python_operators/test_step_models.py > test_a_deployment_gives_the_objects_own_answers
+      - packages/operators/tests/serving/test_served_steps.py > test_raw_rows_get_the_scores_of_training
       - test/e2e/returned-models.journey.ts > the text classifier gives its own answers to requests and in batch scoring
   - says: [Dag.test follows the rules of the scheduler]
     tests:
@@ -1100,13 +1100,13 @@ elsewhere:
       - test/reading/corpus.itest.ts > every way of reading agrees on $name
       - test/reading/random-files.itest.ts > random files give the same table and doubts in every way of reading, or are refused in all
       - packages/tabular/test/read-table.test.ts > $cells are $type, as for operators
-      - packages/operators/tests/test_dataset_reading_unit.py > test_every_way_of_reading_gives_the_type_that_the_upload_shows
+      - packages/operators/tests/files_and_http/test_dataset_reading_unit.py > test_every_way_of_reading_gives_the_type_that_the_upload_shows
   - says: [TypeScript and Python mask the same secrets]
     tests:
       - packages/core/test/masking.test.ts
       - packages/core/test/stored-secrets.test.ts > only the marked parts of $text are secrets
-      - packages/operators/tests/test_masking_unit.py
-      - packages/operators/tests/test_stored_secrets_unit.py > test_only_the_marked_parts_are_secrets
+      - packages/operators/tests/security/test_masking_unit.py
+      - packages/operators/tests/security/test_stored_secrets_unit.py > test_only_the_marked_parts_are_secrets
   - says: [All limit stores follow the same rules]
     tests:
       - packages/queue/test/limits/memory-limit-store.test.ts
@@ -1125,14 +1125,14 @@ elsewhere:
       - packages/queue/test/result/django-conformance.itest.ts
       - packages/artifacts/test/disk-store.itest.ts > conformance
       - test/storage/s3-store.journey.ts > conformance
-      - packages/operators/tests/test_artifact_store_unit.py
-      - packages/operators/tests/test_s3_store_journey.py
+      - packages/operators/tests/artifact_store/test_artifact_store_unit.py
+      - packages/operators/tests/artifact_store/test_s3_store_journey.py
       - packages/executors/test/local/conformance.itest.ts
   - says: [Released interfaces stay]
     tests:
       - test/surface/surface.test.ts > the public surface of $version still exists
       - apps/cli/test/released-exports/values.test.ts > %s exports every value of the release
-      - packages/operators/tests/test_released_surface_unit.py > test_released_names_and_signatures_still_exist
+      - packages/operators/tests/compatibility/test_released_surface_unit.py > test_released_names_and_signatures_still_exist
   - says: [Messages and data of earlier releases are still read]
     tests:
       - packages/contracts/test/messages/golden.test.ts > this version writes and reads every field that %s did
@@ -1198,4 +1198,4 @@ elsewhere:
   - says: [Verdicts name planted faults and rarely flag sound results]
     tests:
       - packages/core/test/verdict-rates.test.ts
-      - packages/operators/tests/test_verdicts.py
+      - packages/operators/tests/evaluation/test_verdicts.py

@@ -124,7 +124,7 @@ test('faulty keys are refused, all at once and without their secrets', async () 
   await expect(createMessageCodec({ signing: 'require' })).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
 })
 
-// The same values are in packages/operators/tests/test_signing_unit.py.
+// The same values are in packages/operators/tests/stock_celery/test_signing_unit.py.
 test('the signature of a known message is this one, in every version', () => {
   const signer = createSigner([{ id: 'k1', secret: 'a secret of at least 32 characters' }])
   expect(

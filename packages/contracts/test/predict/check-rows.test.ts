@@ -7,7 +7,7 @@ const column = (type: SignatureColumn['type'], nullable = false): { inputs: Sign
 const fits = (type: SignatureColumn['type'], value: unknown): boolean =>
   checkRows(column(type), [{ x: value }], null).problems.length === 0
 
-// The same cases stand in packages/operators/tests/test_serving_moments_unit.py: both sides must agree.
+// The same cases stand in packages/operators/tests/serving/test_serving_moments_unit.py: both sides must agree.
 test.each([
   ['2024-02-29', true],
   ['2023-02-29', false],

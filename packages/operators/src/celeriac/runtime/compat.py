@@ -1,6 +1,6 @@
 """Parts of Python 3.11's standard library for clusters, whose Python may be as old as 3.9.
 
-`tests/test_oldest_python.py` lists the modules that run on clusters, and fails if one of them bypasses these.
+`test_oldest_python.py` lists the modules that run on clusters, and fails if one of them bypasses these.
 """
 
 from __future__ import annotations
