@@ -1,4 +1,4 @@
-// `npm run fuzz -- --examples 200 [--seed 1]`: the fuzzing of the HTTP interface (test/e2e/http-fuzz.slow.ts), as long as you like.
+// `npm run fuzz -- --examples 200 [--seed 1]`: the fuzzing of the HTTP interface (test/e2e/api/http-fuzz.slow.ts), as long as you like.
 // A seed gives the same calls again; without one each time is another.
 import { spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
@@ -16,7 +16,7 @@ const python = await ensurePython({ root, log: console.error, test: true })
 console.error(`${examples} examples for each operation and phase, seed ${seed}`)
 const { status } = spawnSync(
   process.execPath,
-  [join(root, 'node_modules', 'vitest', 'vitest.mjs'), 'run', '--project', 'slow', 'test/e2e/http-fuzz'],
+  [join(root, 'node_modules', 'vitest', 'vitest.mjs'), 'run', '--project', 'slow', 'test/e2e/api/http-fuzz'],
   {
     cwd: root,
     stdio: 'inherit',

@@ -51,7 +51,7 @@ export async function planOf(args) {
   for (const name of without) checkChoice('without', name, optionalPrograms)
 
   const tests = findTests(root)
-  const paths = values.large ? ['test/e2e/large'] : positionals.map(inRoot)
+  const paths = values.large ? ['test/e2e/data/large'] : positionals.map(inRoot)
   const unknown = paths.find((path) => !tests.some((file) => file.path.includes(path)))
   if (unknown !== undefined) end(2, `no test has ${unknown} in its path`)
   const isNarrowed = paths.length > 0 || only !== undefined || shard !== undefined || values.slow

@@ -78,9 +78,9 @@ test('the check finds promises without tests, and entries without promises', () 
 })
 
 test.each([
-  ['test/e2e/large.slow.ts > a title', 'does not run in CI'],
+  ['test/e2e/data/large.slow.ts > a title', 'does not run in CI'],
   ['packages/operators/tests_spark/test_read_slow.py > test_it', 'does not run in CI'],
-  ['test/e2e/large.slow.ts', 'does not run in CI'],
+  ['test/e2e/data/large.slow.ts', 'does not run in CI'],
   ['test/docs/absent.test.ts > a title', 'does not exist'],
   ['test/docs/absent.test.ts', 'does not exist'],
   ['test/docs/promises.test.ts > the check finds', 'is not a test'],

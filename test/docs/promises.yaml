@@ -49,18 +49,18 @@ pages:
           - packages/engine/test/partitions/event-consumers.test.ts > with %i partitions, an idle one that a dead scheduler has just listed is taken over at beat %i
       - says: [A crashing operator]
         tests:
-          - test/e2e/failures.e2e.ts > a Python process that ends by %s fails its attempt with %s, and the pool heals
+          - test/e2e/runs/failures.e2e.ts > a Python process that ends by %s fails its attempt with %s, and the pool heals
       - says: [Other branches continue]
         tests:
-          - test/e2e/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
+          - test/e2e/runs/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
           - apps/worker/test/start-worker.itest.ts > a message becomes a running Python operator, its log a file, its end a result
           - apps/scheduler/test/runs/runs.itest.ts > a run shows its operators, what they gave and how they failed
           - apps/cli/test/commands.test.ts > a watched run that fails is exit code 1, with its error and traceback
           - apps/cli/test/commands.test.ts > logs -f reads on by offset and goes over to the next attempt
       - says: [Operators are not retried]
         tests:
-          - test/e2e/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
-          - test/e2e/failures.e2e.ts > an operator with retries is tried again until it succeeds
+          - test/e2e/runs/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
+          - test/e2e/runs/failures.e2e.ts > an operator with retries is tried again until it succeeds
           - packages/core/test/policies.test.ts > the backoff doubles up to its bound
           - packages/core/test/policies.test.ts > with jitter a delay lies between 1 ms and the full delay
           - packages/engine/test/runs/recovery.itest.ts > a retry that waits for its backoff survives the restart of the scheduler
@@ -91,10 +91,10 @@ pages:
           - packages/core/test/worker-loss.test.ts > an operator that was stopped within its share of memory runs again without a retry, five times
       - says: [The worker samples memory]
         tests:
-          - test/e2e/failures.e2e.ts > a Python process that ends by %s fails its attempt with %s, and the pool heals
+          - test/e2e/runs/failures.e2e.ts > a Python process that ends by %s fails its attempt with %s, and the pool heals
       - says: [celeriac cancel RUN]
         tests:
-          - test/e2e/failures.e2e.ts > a cancel stops the attempt that runs and everything that waits
+          - test/e2e/runs/failures.e2e.ts > a cancel stops the attempt that runs and everything that waits
           - packages/executors/test/local/faults.itest.ts > an attempt that is deaf to the request to end is killed after the grace
           - packages/core/test/advance.test.ts > a cancelled run whose workers stay silent ends at its deadline
           - apps/scheduler/test/runs/runs.itest.ts > a finished run cannot be cancelled, a running one not rerun
@@ -104,7 +104,7 @@ pages:
       - says: [A cancel also ends]
         tests:
           - packages/engine/test/children/child-runs.itest.ts > a cancel reaches grandchildren, also one that waits for its admission
-          - test/e2e/waits-and-ends.e2e.ts > the first cancel spares finally operators and says so, and the second ends them
+          - test/e2e/runs/waits-and-ends.e2e.ts > the first cancel spares finally operators and says so, and the second ends them
       - says: [Recovery is automatic]
         tests:
           - packages/engine/test/engine.itest.ts > after a restart of everything behind a broker that forgets, runs in flight go on
@@ -187,7 +187,7 @@ pages:
     promises:
       - says: [A message that keeps coming back]
         tests:
-          - test/e2e/task-faults.e2e.ts > a task that kills workers of the queue %s is parked after %i, and the others run
+          - test/e2e/tasks/task-faults.e2e.ts > a task that kills workers of the queue %s is parked after %i, and the others run
       - says: [An operator whose worker was lost]
         tests:
           - packages/broker/test/topology.test.ts > queues have the names and arguments that running installations have
@@ -213,7 +213,7 @@ pages:
           - packages/engine/test/lost/undelivered-consumer.test.ts > what ends every scheduler that reads it is parked unread in the end
       - says: [An unreadable message]
         tests:
-          - test/e2e/malformed-messages.e2e.ts > a message of the wrong shape on any queue is parked with its reason, and the platform goes on
+          - test/e2e/runs/malformed-messages.e2e.ts > a message of the wrong shape on any queue is parked with its reason, and the platform goes on
       - says: [A message to park]
         tests:
           - packages/broker/test/memory-broker.test.ts > a malformed message that cannot be parked goes back to its queue
@@ -228,7 +228,7 @@ pages:
           - packages/executors/test/operators/log-fields.test.ts > a result that the broker refuses for good is logged with its attempt and the reason
       - says: [Parked messages are kept]
         tests:
-          - test/e2e/malformed-messages.e2e.ts > a message of the wrong shape on any queue is parked with its reason, and the platform goes on
+          - test/e2e/runs/malformed-messages.e2e.ts > a message of the wrong shape on any queue is parked with its reason, and the platform goes on
           - apps/cli/test/task-commands.itest.ts > parked messages are listed without their bodies, and sent back to their queue
           - 'packages/executors/test/operators/refusals.test.ts > a task that only newer workers can read is parked, and may still be run: nobody is told that it failed'
       - says: [Purging a queue, An operator's message or result]
@@ -291,7 +291,7 @@ pages:
     promises:
       - says: [Only members and admins read a private team's data]
         tests:
-          - test/e2e/secrets.journey.ts > no route shows a private team's data to another team
+          - test/e2e/canary/secrets.journey.ts > no route shows a private team's data to another team
           - apps/scheduler/test/starts/private-teams.itest.ts > a private team is closed to requests that read without a GET
           - apps/scheduler/test/starts/private-teams.itest.ts > a private team gives nothing to another team's work, even if a member starts it
           - apps/scheduler/test/starts/private-teams.itest.ts > a private team gives nothing to the schedules, events and child runs that others had before
@@ -300,7 +300,7 @@ pages:
         tests:
           - apps/scheduler/test/api/every-route-teams.itest.ts > every writing route has an ownership rule, and only routes that record no change go unchecked
           - apps/scheduler/test/api/every-route-teams.itest.ts > %s is closed to other teams, and open to the owner
-          - test/e2e/teams.e2e.ts > a team's DAG, schedule, data set and predictions survive whatever another team submits
+          - test/e2e/api/teams.e2e.ts > a team's DAG, schedule, data set and predictions survive whatever another team submits
           - apps/scheduler/test/starts/teams.itest.ts > the store refuses a run's write to another team's model or data set, whatever its document says
           - apps/scheduler/test/starts/teams.itest.ts > a child runs as its own team, and only for the callers that it lists
           - apps/scheduler/test/starts/teams.itest.ts > a token writes for one team, and only while its owner may
@@ -309,7 +309,7 @@ pages:
           - apps/scheduler/test/starts/teams.itest.ts > an admin's approval cannot be edited away or bypassed by an editor
       - says: [A reserved connection or write root]
         tests:
-          - test/e2e/teams.e2e.ts > a reserved connection or write root is closed to the runs, waits, previews and checks of another team
+          - test/e2e/api/teams.e2e.ts > a reserved connection or write root is closed to the runs, waits, previews and checks of another team
           - apps/worker/test/allow-lists.test.ts > a worker gives a connection only to the runs that its lists allow
           - packages/operators/tests/security/test_allow_lists.py > test_a_cache_hit_needs_the_right_to_the_connection
       - says: ['An editor |']
@@ -385,8 +385,8 @@ pages:
           - apps/scheduler/test/accounts/prediction-tokens.itest.ts > a token for one model is refused at %s, also while it is cached
       - says: [Previews need]
         tests:
-          - test/e2e/sql-steps.e2e.ts > a token that may not read gets no rows from a preview
-          - test/e2e/sql-steps.e2e.ts > the audit log has who previewed which query on which connection, without values
+          - test/e2e/data/sql-steps.e2e.ts > a token that may not read gets no rows from a preview
+          - test/e2e/data/sql-steps.e2e.ts > the audit log has who previewed which query on which connection, without values
       - says: [A restore revives]
         tests:
           - apps/cli/test/backup/revoke-tokens.itest.ts > a restore keeps the tokens, and says that they work again and how to end them
@@ -454,14 +454,14 @@ pages:
           - packages/runtime/test/logger.test.ts > secret fields are hidden, also in nested objects
           - packages/runtime/test/logger.test.ts > the password of a URL is hidden in bound fields and in the message
           - apps/scheduler/test/notifications/notifier.itest.ts > a webhook is signed, waits as long as it is asked to, and comes again with the same id and body
-          - test/e2e/connections.e2e.ts > standalone prints no sign-in link into a pipe
+          - test/e2e/data/connections.e2e.ts > standalone prints no sign-in link into a pipe
       - says: [A worker gives an attempt]
         tests:
-          - test/e2e/connections.e2e.ts > an operator gets only the connection that it names, and cannot leak its password
+          - test/e2e/data/connections.e2e.ts > an operator gets only the connection that it names, and cannot leak its password
       - says: [Mark tasks and operators]
         tests:
-          - test/e2e/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
-          - test/e2e/secrets.journey.ts > only admins see what is sensitive, and only on the routes of the operator
+          - test/e2e/canary/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
+          - test/e2e/canary/secrets.journey.ts > only admins see what is sensitive, and only on the routes of the operator
       - says:
           [
             Each service replaces,
@@ -472,7 +472,7 @@ pages:
             For an operator with sensitive,
           ]
         tests:
-          - test/e2e/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
+          - test/e2e/canary/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
           - apps/worker/test/masking.test.ts > a secret that the limit of a line cuts is masked
           - apps/worker/test/masking.test.ts > an operator cannot publish the secrets among its sensitive inputs
           - packages/operators/tests/security/test_masked_attempts.py > test_a_stock_worker_masks_its_log_and_values
@@ -600,7 +600,7 @@ pages:
       # Workers
       - says: [An unhandled rejection]
         tests:
-          - test/e2e/task-faults.e2e.ts > busy handlers and stray errors cost neither the worker nor its other tasks
+          - test/e2e/tasks/task-faults.e2e.ts > busy handlers and stray errors cost neither the worker nor its other tasks
       - says: [If retryFor throws]
         tests:
           - packages/queue/test/app/handler-inputs-and-errors.test.ts > when a handler %s and retryFor throws too, the task fails with both errors
@@ -644,7 +644,7 @@ pages:
           - packages/queue/test/worker/plain/quarantine.test.ts > without a shared backend, its copies count the deaths
           - packages/queue/test/history/history-outcomes.test.ts > a task that kills the process that it is quarantined in is recorded as poison, and parked
           - packages/queue/test/history/history-outcomes.test.ts > a task at its delivery limit waits for a child process if its rescue is %s
-          - test/e2e/task-faults.e2e.ts > a task that kills workers of the queue %s is parked after %i, and the others run
+          - test/e2e/tasks/task-faults.e2e.ts > a task that kills workers of the queue %s is parked after %i, and the others run
           - packages/queue/test/worker/plain/quarantine.test.ts > a marker in the data directory finds it too
       - says: [Every parked call]
         tests:
@@ -695,7 +695,7 @@ pages:
           - packages/queue/test/testing/rolling-deploys.test.ts > later steps, callbacks and chord bodies carry their declared queue
       - says: [You can bundle]
         tests:
-          - test/e2e/task-faults.e2e.ts > a program that is bundled as %s calls and runs a task
+          - test/e2e/tasks/task-faults.e2e.ts > a program that is bundled as %s calls and runs a task
           - packages/broker/test/fallbacks.test.ts > a bundle without the files of the drivers logs what it cannot do
       # Middleware
       - says: [call | task, A canvas passes through]
@@ -902,7 +902,7 @@ pages:
           - packages/queue/test/history/history-redaction.test.ts > a task's history takes precedence, but the lists of redact add up
       - says: [With the result backend postgres://]
         tests:
-          - test/e2e/secrets.journey.ts > the stored result of a sensitive task is marked as hidden, and an admin can ask for it
+          - test/e2e/canary/secrets.journey.ts > the stored result of a sensitive task is marked as hidden, and an admin can ask for it
       - says:
           [
             A result is private,
@@ -950,8 +950,8 @@ elsewhere:
     tests:
       - packages/operators/tests/serving/test_served_equals_trained.py > test_every_way_of_scoring_agrees_or_deploy_says_why
       - packages/operators/tests/serving/test_random_chains.py > test_a_chain_answers_as_the_library_does
-      - test/e2e/canonical.e2e.ts > models behind random chains answer raw rows as pandas and scikit-learn do
-      - test/e2e/canonical.e2e.ts > 1,000 rows, one by one over HTTP, get the probabilities that scikit-learn gives them
+      - test/e2e/training/canonical.e2e.ts > models behind random chains answer raw rows as pandas and scikit-learn do
+      - test/e2e/training/canonical.e2e.ts > 1,000 rows, one by one over HTTP, get the probabilities that scikit-learn gives them
   - says: [The golden numbers hold]
     tests:
       - packages/operators/tests/learning/test_golden_numbers_unit.py > test_standardized_logistic_regression
@@ -983,7 +983,7 @@ elsewhere:
       - test/e2e/console/runs.journey.ts > a failed Python task is found, its traceback is read, and its retry succeeds
   - says: [The AMQP heartbeat thread keeps the connection of a busy worker]
     tests:
-      - test/e2e/task-faults.e2e.ts > busy handlers and stray errors cost neither the worker nor its other tasks
+      - test/e2e/tasks/task-faults.e2e.ts > busy handlers and stray errors cost neither the worker nor its other tasks
   - says: [The table of trigger rules is true]
     tests:
       - 'packages/core/test/policies.test.ts > %s over %j: %s'
@@ -1057,7 +1057,7 @@ elsewhere:
       - apps/cli/test/replicate.itest.ts > replicate keeps the messages, their order and the binding, also after an interruption
   - says: ['A backup restores runs, data, models and the history']
     tests:
-      - 'test/e2e/backup.journey.ts > %s: runs, data, models and calls are restored'
+      - 'test/e2e/operations/backup.journey.ts > %s: runs, data, models and calls are restored'
       - apps/cli/test/backup/backup.test.ts > the copy has what is finished, continued and removed while the database is dumped
       - apps/cli/test/backup/backup.test.ts > a restore is refused over an installation and from a damaged copy
       - apps/cli/test/backup/verify.itest.ts > an embedded backup verifies until one of its files changes
@@ -1083,18 +1083,18 @@ elsewhere:
       - apps/scheduler/test/schedules/coverage.itest.ts > is left to the schedule by a backfill, and a firing that waits keeps its own
   - says: [An apply changes all of a project or nothing]
     tests:
-      - test/e2e/apply-atomicity.journey.ts > concurrent applies in opposite orders take turns
-      - test/e2e/apply-atomicity.journey.ts > a kill leaves the old state before the commit, and the new one after it
+      - test/e2e/projects/apply-atomicity.journey.ts > concurrent applies in opposite orders take turns
+      - test/e2e/projects/apply-atomicity.journey.ts > a kill leaves the old state before the commit, and the new one after it
   - says: [A run gives what your code gives when you call it]
     tests:
-      - test/e2e/differential.journey.ts > %s
+      - test/e2e/differential/differential.journey.ts > %s
       - packages/operators/tests/python_operators/test_step_models.py > test_the_predict_operator_gives_the_objects_own_answers
       - packages/operators/tests/python_operators/test_step_models.py > test_a_deployment_gives_the_objects_own_answers
       - packages/operators/tests/serving/test_served_steps.py > test_raw_rows_get_the_scores_of_training
-      - test/e2e/returned-models.journey.ts > the text classifier gives its own answers to requests and in batch scoring
+      - test/e2e/serving/returned-models.journey.ts > the text classifier gives its own answers to requests and in batch scoring
   - says: [Dag.test follows the rules of the scheduler]
     tests:
-      - test/e2e/differential.journey.ts > a local test follows the rules of the scheduler
+      - test/e2e/differential/differential.journey.ts > a local test follows the rules of the scheduler
   - says: [TypeScript and Python read a file alike]
     tests:
       - test/reading/corpus.itest.ts > every way of reading agrees on $name
@@ -1147,7 +1147,7 @@ elsewhere:
       - test/install/install.journey.ts > two that need the Python environment at once make one, and the demo runs in it
       - test/install/install.journey.ts > the tasks-only package is small, and its worker runs and reloads TypeScript tasks
       - test/install/install.journey.ts > the code and commands of README.md work as written
-      - test/e2e/demo.journey.ts > the demo trains, deploys and asks two models on the newest Node.js
+      - test/e2e/cli/demo.journey.ts > the demo trains, deploys and asks two models on the newest Node.js
   - says: [Operators run on Spark]
     tests:
       - test/compute/spark.journey.ts > an operator with a session runs on the cluster, and its output and its page reach the log
@@ -1170,10 +1170,10 @@ elsewhere:
       - test/e2e/console/editor-and-models.journey.ts > an unsaved change survives a reload, and is published with the settings made after it
   - says: [A registered model holds no secret]
     tests:
-      - test/e2e/returned-models.journey.ts > register_model refuses a model that holds a secret of the environment
+      - test/e2e/serving/returned-models.journey.ts > register_model refuses a model that holds a secret of the environment
   - says: [Changing the served version costs no request]
     tests:
-      - test/e2e/canonical.e2e.ts > a new version, a canary of 10 %, a promotion and a rollback cost no request
+      - test/e2e/training/canonical.e2e.ts > a new version, a canary of 10 %, a promotion and a rollback cost no request
   - says: ['The operators of a stage share a job, and can be retried, adopted and cancelled']
     tests:
       - packages/executors/test/dc/stages.journey.ts

@@ -56,7 +56,7 @@ function startCeleriac(queue: string): PlatformProcess {
   const args = [
     'worker',
     '--import',
-    join(root, 'test/e2e/faulty-tasks.js'),
+    join(root, 'test/e2e/tasks/faulty-tasks.js'),
     '-Q',
     queue,
     '-c',

@@ -1,5 +1,5 @@
 import { onTestFinished, test } from 'vitest'
-import { closeTheLoop } from '../e2e/live-error.ts'
+import { closeTheLoop } from '../e2e/serving/live-error.ts'
 import { OwnMinio } from '../support/own-minio.ts'
 import { Platform } from '../support/platform.ts'
 

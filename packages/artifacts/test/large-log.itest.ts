@@ -1,4 +1,4 @@
-/** A log of hundreds of thousands of lines (test/e2e/large.slow.ts has a million): written with the back-pressure that `flush` gives, read in pages, in flat memory. */
+/** A log of hundreds of thousands of lines (test/e2e/data/large.slow.ts has a million): written with the back-pressure that `flush` gives, read in pages, in flat memory. */
 import { createLogWriter, readLogPage } from '@celeriac/artifacts'
 import { mkdtemp, open, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { startBrowser } from '../../support/browser.ts'
 import { Platform } from '../../support/platform.ts'
-import { closeTheLoop } from '../live-error.ts'
+import { closeTheLoop } from '../serving/live-error.ts'
 import { markup, openConsole } from './scenarios/scene.ts'
 
 test("the model's page shows the live error, takes labels and changes the log", async () => {

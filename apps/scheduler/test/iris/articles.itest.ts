@@ -1,4 +1,4 @@
-/** The articles' system over HTTP, shape for shape; the worker is played. What it computes: `test/e2e/iris.slow.ts`. */
+/** The articles' system over HTTP, shape for shape; the worker is played. What it computes: `test/e2e/training/iris.slow.ts`. */
 import { pathOf } from '@celeriac/artifacts'
 import { AppError } from '@celeriac/core'
 import { newId } from '@celeriac/runtime'

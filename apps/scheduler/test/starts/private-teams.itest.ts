@@ -1,4 +1,4 @@
-/** A private team on a whole scheduler. `test/e2e/secrets.journey.ts` reads every GET route. */
+/** A private team on a whole scheduler. `test/e2e/canary/secrets.journey.ts` reads every GET route. */
 import { tokenScopes } from '@celeriac/core'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { deploys, Installation, patience } from './installation.ts'

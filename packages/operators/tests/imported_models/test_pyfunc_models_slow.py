@@ -18,7 +18,7 @@ from celeriac.errors import InvalidInput, OperatorError
 from uploads import imported
 from workspace import Workspace
 
-SAVING = Path(__file__).parents[4] / "test" / "e2e" / "pyfunc_models.py"
+SAVING = Path(__file__).parents[4] / "test" / "e2e" / "mlflow" / "pyfunc_models.py"
 
 
 @pytest.fixture(scope="module")

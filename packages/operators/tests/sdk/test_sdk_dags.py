@@ -1,4 +1,4 @@
-"""`@dag`, `@operator` and `ops`, up to the document. test/e2e/python-sdk.e2e.ts runs such documents."""
+"""`@dag`, `@operator` and `ops`, up to the document. test/e2e/projects/python-sdk.e2e.ts runs such documents."""
 
 import datetime
 import inspect

@@ -1,4 +1,4 @@
-"""Waits, items, values and events, up to the document. test/e2e/python-workflows.slow.ts runs such documents."""
+"""Waits, items, values and events, up to the document. python-workflows.slow.ts runs such documents."""
 
 import datetime
 
