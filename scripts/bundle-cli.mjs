@@ -16,7 +16,7 @@ const inlined =
 /** Drizzle imports them. */
 const drivers = /^(pg|@electric-sql\/pglite)$/
 /** Commands that `findClientCommands` does not list. */
-const otherCommands = /^\.\/commands\/(services|worker|demo|setup|compute|tasks|completion)\.js$/
+const otherCommands = /^\.\/commands\/(\w+\/)?(services|worker|demo|setup|compute|tasks|completion)\.js$/
 const library = './packages/tasks/dist/index.js'
 /** The modules that every caller loads, and those that every worker loads. */
 const loadedAnyway = {
@@ -24,7 +24,7 @@ const loadedAnyway = {
   'with-worker': [
     library,
     './apps/cli/dist/run-process.js',
-    './apps/cli/dist/commands/worker.js',
+    './apps/cli/dist/commands/workers/worker.js',
     './apps/worker/dist/start-worker.js',
   ],
 }

@@ -58,14 +58,15 @@ export async function runCommandLine(
 export async function buildProgram(cli: Cli, args: readonly string[] = []): Promise<Command> {
   const groups = findClientCommands(args)
   if (groups !== null) return assemble(cli, await loadGroups(groups))
-  if (args[0] === 'worker') return assemble(cli, [(await import('./commands/worker.ts')).workerCommand])
-  const { serviceCommands } = await import('./commands/services.ts')
-  const { demoCommand } = await import('./commands/demo.ts')
-  const { setupCommand } = await import('./commands/setup.ts')
+  if (args[0] === 'worker')
+    return assemble(cli, [(await import('./commands/workers/worker.ts')).workerCommand])
+  const { serviceCommands } = await import('./commands/operations/services.ts')
+  const { demoCommand } = await import('./commands/operations/demo.ts')
+  const { setupCommand } = await import('./commands/operations/setup.ts')
   const services = assemble(cli, [serviceCommands, demoCommand, setupCommand])
   if (isThere(services, args[0])) return services
-  const { computeCommands } = await import('./commands/compute.ts')
-  const { taskCommands } = await import('./commands/tasks.ts')
+  const { computeCommands } = await import('./commands/operations/compute.ts')
+  const { taskCommands } = await import('./commands/tasks/tasks.ts')
   const { completionCommand } = await import('./commands/completion.ts')
   return assemble(cli, [
     serviceCommands,

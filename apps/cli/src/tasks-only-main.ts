@@ -1,9 +1,9 @@
 /** The command of the tasks-only package: workers, migrations, and the commands that need only a broker. */
 import { usageFault } from './cli-fault.ts'
-import { migrateCommand } from './commands/migrate.ts'
-import { taskAloneCommand } from './commands/task-alone.ts'
-import { taskCommands } from './commands/tasks.ts'
-import { workerCommand } from './commands/worker.ts'
+import { migrateCommand } from './commands/operations/migrate.ts'
+import { taskAloneCommand } from './commands/tasks/task-alone.ts'
+import { taskCommands } from './commands/tasks/tasks.ts'
+import { workerCommand } from './commands/workers/worker.ts'
 import { CliCommand } from './define-command.ts'
 import { assemble, isThere, type BuildProgram } from './program.ts'
 import { runProcess } from './run-process.ts'

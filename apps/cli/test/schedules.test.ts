@@ -1,6 +1,6 @@
 import type { FiringView, ScheduleView } from '@celeriac/contracts'
 import { afterEach, expect, test } from 'vitest'
-import { scheduleBody } from '../src/commands/schedule-body.ts'
+import { scheduleBody } from '../src/commands/dags/schedule-body.ts'
 import { aRun, problem, runCli, stubServer, type Respond, type StubServer } from './cli-harness.ts'
 
 let server: StubServer | null = null

@@ -8,7 +8,7 @@ import { widthOf } from '../src/output/text-width.ts'
 test('commands that only call a server load neither the document parser nor the services', async () => {
   const table = readFileSync(join(import.meta.dirname, '../src/client-commands.ts'), 'utf8')
   const groups = [...table.matchAll(/import\('\.\/(.+)'\)/g)].map(([, file]) => `apps/cli/src/${file}`)
-  expect(groups).toContain('apps/cli/src/commands/runs.ts')
+  expect(groups).toContain('apps/cli/src/commands/runs/runs.ts')
   const { metafile } = await build({
     absWorkingDir: join(import.meta.dirname, '../../..'),
     entryPoints: ['apps/cli/src/main.ts', ...new Set(groups)],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { completeTraining } from '../src/commands/train-defaults.ts'
+import { completeTraining } from '../src/commands/models/train-defaults.ts'
 
 function complete(rows: number, type: string, distinct: number, given = {}) {
   const label = { name: 'y', type, distinct, nulls: 0, top: [{ count: rows / distinct }] }

@@ -1,5 +1,5 @@
 import type { DatasetReadingView, DatasetView, ReadingDoubtView } from '@celeriac/contracts/http'
-import { shellWord } from '../commands/new-file.ts'
+import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import { legible, wrapped } from '../output/legible.ts'
 import { flagOf } from './reading-flags.ts'

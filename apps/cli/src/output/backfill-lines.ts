@@ -1,5 +1,5 @@
 import type { BackfillView, MissingIntervalsView, RunView } from '@celeriac/contracts/http'
-import { shellWord } from '../commands/new-file.ts'
+import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import { legible } from './legible.ts'
 import { renderTable } from './table.ts'

@@ -1,6 +1,6 @@
 import type { DocumentScheduleView, FiringView, ScheduleEventView, ScheduleView } from '@celeriac/contracts'
 import { isFinalRunState, startsOnEvents, type JsonObject } from '@celeriac/core'
-import { shellWord } from '../commands/new-file.ts'
+import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import { describeIntervals, formatBackfill } from './backfill-lines.ts'
 import { legible } from './legible.ts'

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
-import { refuseExisting, writeNewFile } from '../commands/new-file.ts'
+import { refuseExisting, writeNewFile } from '../commands/dags/new-file.ts'
 import { projectFileName } from './targets.ts'
 
 const templates = join(import.meta.dirname, '../../templates/project')

@@ -6,7 +6,7 @@ import { bundlePathFault, findBundlePathFaults } from '@celeriac/dag/names'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { usageFault } from '../cli-fault.ts'
-import { writeNewFile } from '../commands/new-file.ts'
+import { writeNewFile } from '../commands/dags/new-file.ts'
 import { describeJob, mergeExcerpts, runPacker } from './run-packer.ts'
 import { applyEdits, findSteps, unpinBundle, type TextEdit, type WrittenStep } from './written-steps.ts'
 

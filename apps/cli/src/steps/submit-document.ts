@@ -1,7 +1,7 @@
 import type { Client } from '@celeriac/client'
 import type { DagOriginView, ProblemView } from '@celeriac/contracts'
 import { CliFault, toFault, usageFault } from '../cli-fault.ts'
-import { shellWord } from '../commands/new-file.ts'
+import { shellWord } from '../commands/dags/new-file.ts'
 import { readInput } from '../commands/read-input.ts'
 import type { Io } from '../io.ts'
 import { isError, mayHoldCode, type LoadedDag } from '../project/loaded-dags.ts'

@@ -1,0 +1,148 @@
+/** The choices that `celeriac train` makes for the user, and its advice afterwards. */
+import type { Client } from '@celeriac/client'
+import type { DatasetView, TaskView } from '@celeriac/contracts/http'
+import { isMapping, isModelDoubt } from '@celeriac/core'
+import { isDeepStrictEqual } from 'node:util'
+import type { RemoteFlags } from '../../cli.ts'
+import { findUploads, provideFile, retryIfNameTaken } from '../../datasets/provide-file.ts'
+import { readingQuery } from '../../datasets/reading-flags.ts'
+import { doubtLines } from '../../datasets/reading-lines.ts'
+import { uploadDataset } from '../../datasets/upload-dataset.ts'
+import type { Io } from '../../io.ts'
+import { shellWord } from '../dags/new-file.ts'
+
+export interface TrainingRequest {
+  readonly algorithm: string | readonly string[] | undefined
+  readonly target: string | undefined
+  readonly params: Readonly<Record<string, unknown>>
+  readonly [field: string]: unknown
+}
+
+interface TrainingChoice {
+  readonly algorithm: string
+  readonly params: Readonly<Record<string, unknown>>
+  /** The labels whose shares the held-out rows should keep. */
+  readonly stratify: string | undefined
+  readonly hasTwoLabels?: boolean
+}
+
+/** Trainers take up to this many different whole numbers for classes. */
+const mostClasses = 20
+
+const heldOutShare = 0.2
+const tinyRows = 200
+
+/** With reading options, the file becomes a data set of its own, so that an earlier upload stays as others read it. */
+export async function provideTrainingFile(
+  client: Client,
+  file: string,
+  flags: RemoteFlags,
+  io: Io,
+): Promise<DatasetView> {
+  const options = Object.entries(readingQuery(flags)).flatMap(([name, values = []]) =>
+    [values].flat().map((value) => ({ name, value })),
+  )
+  if (options.length === 0) return provideFile(client, file, flags, io)
+  const dataset = await retryIfNameTaken(async () => {
+    const { name: usual, namesakes, same, variants, variantName } = await findUploads(client, file)
+    const name = namesakes.length === 0 ? usual : variantName
+    const earlier = [same, ...variants].find((each) =>
+      isDeepStrictEqual(new Set(each?.reading?.options), new Set(options)),
+    )
+    return earlier ?? uploadDataset(client, file, { ...flags, name, uniqueName: true }, io)
+  })
+  for (const doubt of dataset.reading?.doubts ?? []) for (const line of doubtLines(doubt, io)) io.err(line)
+  return dataset
+}
+
+/** Fills in the algorithm, the preparation and the split, unless the request has them. */
+export async function completeTraining(
+  client: Client,
+  request: TrainingRequest & { readonly dataset: number },
+  report: (line: string) => unknown,
+): Promise<TrainingRequest> {
+  const { target, split, evaluate, transforms, group_col: group, time_col: time } = request
+  const dataset = await client.getDataset(request.dataset)
+  const { algorithm, params, stratify, hasTwoLabels } = await chooseTraining(client, dataset, target)
+  const holdsOut = split === undefined && evaluate !== false && target !== undefined
+  report(
+    `training ${[request.algorithm ?? algorithm].flat().join(', ')} on ${dataset.name} (${dataset.rows ?? '?'} rows)${holdsOut ? '; a fifth of the rows is held out for the metrics' : ''}`,
+  )
+  if (holdsOut && (dataset.rows ?? Infinity) < tinyRows)
+    report('warning: with so few rows, the metrics are only a rough guide')
+  const trainer = request.algorithm ?? algorithm
+  const prefersRarer = hasTwoLabels === true && (await takesRarePositive(client, trainer))
+  return {
+    ...request,
+    algorithm: trainer,
+    params: {
+      ...(request.algorithm === undefined && params),
+      ...(prefersRarer && { rare_positive: true }),
+      ...request.params,
+    },
+    ...(holdsOut && { split: { test: heldOutShare, ...((group ?? time) === undefined && { stratify }) } }),
+    transforms: transforms ?? 'auto',
+  }
+}
+
+/** A list needs no such parameter, and a custom trainer or an older server would refuse it. */
+async function takesRarePositive(client: Client, trainer: string | readonly string[]): Promise<boolean> {
+  const { items } = await client.listAlgorithms({})
+  const known = items.find((each) => each.plain_name === trainer || each.algo_name === trainer)?.params[
+    'properties'
+  ]
+  return isMapping(known) && 'rare_positive' in known
+}
+
+async function chooseTraining(
+  client: Client,
+  { id, rows }: DatasetView,
+  target: string | undefined,
+): Promise<TrainingChoice> {
+  // Workers read some files that have no preview, and the training request reports an unknown target.
+  const preview = await client.previewDataset(id, { rows: 0 }).catch(() => null)
+  const label = preview?.columns.find(({ name }) => name === target)
+  const { algorithm, params } = chooseAlgorithm(rows ?? Infinity)
+  if (preview === null || label === undefined) return { algorithm, params, stratify: undefined }
+  const isRepeated = label.distinct <= Math.max(2, (preview.sampled_rows - label.nulls) / 2)
+  // The trainer would take the 15 prices of a tiny table for 15 classes.
+  if ((label.type === 'integer' || label.type === 'number') && !isRepeated)
+    return { algorithm, params: { ...params, task: 'regression' }, stratify: undefined }
+  // A class of fewer than three rows has none held out.
+  const hasClasses = label.distinct <= mostClasses && label.nulls === 0 && (label.top[0]?.count ?? 0) >= 3
+  return { algorithm, params, stratify: hasClasses ? target : undefined, hasTwoLabels: label.distinct === 2 }
+}
+
+/** Boosting scores rows with missing cells, but ignores categories of under ten rows. Its deep trees overfit small tables. */
+function chooseAlgorithm(rows: number): Omit<TrainingChoice, 'stratify'> {
+  if (rows < tinyRows) return { algorithm: 'random_forest', params: { random_state: 0 } }
+  const small = {
+    n_estimators: 50,
+    learning_rate: 0.15,
+    max_depth: 3,
+    min_samples_leaf: 10,
+    l2_regularization: 1,
+  }
+  return { algorithm: 'hist_gbdt', params: rows < 2_000 ? small : {} }
+}
+
+export async function adviseNextStep(client: Client, { result }: TaskView): Promise<string[]> {
+  if (result === null) return []
+  if (result.model === null) return ['next: to predict with such a model, train again with --deploy NAME']
+  const { name, version } = result.model
+  const predict = `next: celeriac predict ${shellWord(name)} --file NEW.csv`
+  const { primary } = await client.getModelRoute(name)
+  const isDoubtful = result.warnings?.some(({ code }) => isModelDoubt(code)) === true
+  if (primary?.version === version)
+    return isDoubtful && version > 1
+      ? [
+          `warning: v${version} is doubtful, and now answers by default; --on-doubt hold keeps a sound version in service`,
+          predict,
+        ]
+      : [predict]
+  if (isDoubtful) return [`${predict} --version ${version}`]
+  return [
+    `warning: v${version} does not answer by default${primary === null ? '' : `; v${primary.version} still does. To replace a champion, train with --alias champion`}`,
+    `${predict} --version ${version}`,
+  ]
+}

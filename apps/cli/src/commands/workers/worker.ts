@@ -1,0 +1,90 @@
+import type { Service } from '@celeriac/runtime'
+import { brokerUrlSetting, optionalSetting } from '@celeriac/runtime/config'
+import { workerConfigSchema } from '@celeriac/worker/config'
+import type { RunningWorker } from '@celeriac/worker/start'
+import { setFlagsFromString } from 'node:v8'
+import { chosenBrokerUrl } from '../../broker-config.ts'
+import { printJsonLine, type AddCommands } from '../../cli.ts'
+import { readSettings } from '../../config.ts'
+import { defineCommand } from '../../define-command.ts'
+import { closeNewFiles } from '../../services/data-directory.ts'
+import { serviceLogger } from '../../services/process-logger.ts'
+import { endSoon, readyNote, readyReport, runUntilStopped } from '../../services/run-until-stopped.ts'
+import { loadTsxIfNeeded } from '../../services/typescript-loader.ts'
+import { runWatched } from '../../services/watch-mode.ts'
+import { cliVersion } from '../../version.ts'
+
+type Flags = Readonly<Record<string, unknown>>
+
+export const workerCommand: AddCommands = (program, cli) => {
+  const { io } = cli
+  defineCommand(program, 'worker', { group: 'Services', jsonLines: 'ready' })
+    .description(
+      'run a worker for operators on RabbitMQ, or plain tasks on RabbitMQ or Redis; you can run several, on any machine',
+    )
+    .firstScreen(9, 'start a worker for your tasks')
+    .commonOptions(
+      '--import',
+      '--broker-url',
+      '--amqp-url',
+      '--queues',
+      '--concurrency',
+      '--pool',
+      '--watch',
+      '--log-level',
+    )
+    .examples('celeriac worker --import ./tasks.mjs', 'celeriac worker -c 8 -Q local')
+    .jsonNote(readyNote)
+    .settings(workerConfigSchema)
+    .option('--watch', 'restart when a file that the worker has loaded changes; for development')
+    .action(async (flags: Flags) => {
+      const { config, warnings, printable } = await readWorkerSettings(flags)
+      if (flags['watch'] === true) return cli.end((await runWatched()) ? 'ok' : 'internal')
+      await loadTsxIfNeeded(config.import)
+      const logger = serviceLogger('worker', config.logLevel, flags['json'] === true)
+      for (const warning of warnings) logger.warn({ warning }, 'configuration')
+      logger.info({ config: printable }, 'worker is starting')
+      closeNewFiles(config)
+      const { startDistributedWorker } = await import('@celeriac/worker/start')
+      // V8 would otherwise take asynchronous tasks for long-lived, and keep finished ones until a full collection.
+      // A changed flag makes it reject a bundle's cached code, but a worker that imports tasks uses no bundle.
+      if (config.import.length > 0) setFlagsFromString('--no-allocation-site-pretenuring')
+      const shutdown = new AbortController()
+      let worker: RunningWorker | null = null
+      const service: Service = {
+        name: 'worker',
+        start: async () => {
+          worker = await startDistributedWorker(config, {
+            logger,
+            version: cliVersion,
+            onShutdown: () => shutdown.abort(),
+          })
+        },
+        stop: async () => worker?.stop(),
+        abort: async () => worker?.abort(),
+      }
+      const printReady = (): void => {
+        const metrics = worker?.url ?? null
+        if (flags['json'] === true)
+          return printJsonLine(io, readyReport('worker', metrics, { name: worker?.nodeName ?? null }))
+        io.out(
+          `worker ${worker?.nodeName ?? ''} is ready${metrics === null ? '' : `, metrics at ${metrics}/metrics`}`,
+        )
+      }
+      await runUntilStopped('worker', [service], logger, cli, printReady, shutdown.signal)
+      endSoon()
+    })
+}
+
+const withOptionalBroker = {
+  ...workerConfigSchema,
+  amqpUrl: optionalSetting({ type: brokerUrlSetting(), env: 'CELERIAC_AMQP_URL', description: 'RabbitMQ.' }),
+}
+
+/** Reads a worker's settings. RabbitMQ may be missing if there is a task broker, or an application that can name one. */
+async function readWorkerSettings(flags: Readonly<Record<string, unknown>>) {
+  const loaded = await readSettings(withOptionalBroker, flags)
+  if (loaded.config.import.length === 0 && loaded.config.brokerUrl === null)
+    return readSettings(workerConfigSchema, flags)
+  return { ...loaded, config: { ...loaded.config, brokerUrl: chosenBrokerUrl(loaded) } }
+}
