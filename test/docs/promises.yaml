@@ -55,8 +55,8 @@ pages:
           - test/e2e/runs/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
           - apps/worker/test/start-worker.itest.ts > a message becomes a running Python operator, its log a file, its end a result
           - apps/scheduler/test/runs/runs.itest.ts > a run shows its operators, what they gave and how they failed
-          - apps/cli/test/commands.test.ts > a watched run that fails is exit code 1, with its error and traceback
-          - apps/cli/test/commands.test.ts > logs -f reads on by offset and goes over to the next attempt
+          - apps/cli/test/command-line/commands.test.ts > a watched run that fails is exit code 1, with its error and traceback
+          - apps/cli/test/command-line/commands.test.ts > logs -f reads on by offset and goes over to the next attempt
       - says: [Operators are not retried]
         tests:
           - test/e2e/runs/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
@@ -229,7 +229,7 @@ pages:
       - says: [Parked messages are kept]
         tests:
           - test/e2e/runs/malformed-messages.e2e.ts > a message of the wrong shape on any queue is parked with its reason, and the platform goes on
-          - apps/cli/test/task-commands.itest.ts > parked messages are listed without their bodies, and sent back to their queue
+          - apps/cli/test/tasks/task-commands.itest.ts > parked messages are listed without their bodies, and sent back to their queue
           - 'packages/executors/test/operators/refusals.test.ts > a task that only newer workers can read is parked, and may still be run: nobody is told that it failed'
       - says: [Purging a queue, An operator's message or result]
         tests:
@@ -407,7 +407,7 @@ pages:
           - apps/scheduler/test/housekeeping/retention.itest.ts > entries of the audit log go by their own time, over batches
       - says: [The CLI sends]
         tests:
-          - apps/cli/test/accounts.test.ts > the admin token of the data directory is sent to this machine, and to where its scheduler says it is
+          - apps/cli/test/client/accounts.test.ts > the admin token of the data directory is sent to this machine, and to where its scheduler says it is
       - says: [Only the routes]
         tests:
           - apps/scheduler/test/api/access.itest.ts > only health and logging in are public, and metrics on this machine
@@ -491,14 +491,14 @@ pages:
           - apps/worker/test/masking.test.ts > a value that holds a known secret is masked, with a warning
       - says: [The data directory]
         tests:
-          - apps/cli/test/data-directory.test.ts > a start closes a data directory that was open, with the database, the artifacts and that of the demo
-          - apps/cli/test/data-directory.test.ts > a folder with other things in it stays as it is; what is Celeriac’s in it is closed, and the log says so
-          - apps/cli/test/data-directory.test.ts > with artifacts %s the data directory (%s), the umask 0007 gives new files the mode %s
+          - apps/cli/test/operations/data-directory.test.ts > a start closes a data directory that was open, with the database, the artifacts and that of the demo
+          - apps/cli/test/operations/data-directory.test.ts > a folder with other things in it stays as it is; what is Celeriac’s in it is closed, and the log says so
+          - apps/cli/test/operations/data-directory.test.ts > with artifacts %s the data directory (%s), the umask 0007 gives new files the mode %s
           - packages/store/test/pglite-data-dir.itest.ts > the files of an embedded database are its owner’s alone, also those that were open and those made later
           - packages/runtime/test/owner-only.test.ts > a folder that is closed counts as done where that is asked for
       - says: [For a bucket]
         tests:
-          - apps/cli/test/data-directory.test.ts > with artifacts %s the data directory (%s), the umask 0007 gives new files the mode %s
+          - apps/cli/test/operations/data-directory.test.ts > with artifacts %s the data directory (%s), the umask 0007 gives new files the mode %s
       - says: [Spreadsheets run]
         tests:
           - packages/tabular/test/tables/spreadsheet-csv.test.ts > text that a spreadsheet would run or change gets an apostrophe; numbers and other text do not
@@ -862,7 +862,7 @@ pages:
       - says: ['--args, --kwargs']
         tests:
           - packages/queue/test/failures/retry-plan.test.ts > floats, large integers and arguments that look like ids survive new ids for the steps
-          - apps/cli/test/task-history-commands.test.ts > a retry sends its new arguments as they are written
+          - apps/cli/test/tasks/task-history-commands.test.ts > a retry sends its new arguments as they are written
           - apps/scheduler/test/tasks/task-calls.itest.ts > recorded arguments are offered as JSON text to editors, and a retry keeps their digits
       - says: [An API request changes]
         tests:
@@ -1054,7 +1054,7 @@ elsewhere:
       - packages/broker/test/amqp-reconnect.itest.ts > nothing is lost and no consumer falls silent when the connection is cut 20 times
   - says: [celeriac replicate loses no message]
     tests:
-      - apps/cli/test/replicate.itest.ts > replicate keeps the messages, their order and the binding, also after an interruption
+      - apps/cli/test/operations/replicate.itest.ts > replicate keeps the messages, their order and the binding, also after an interruption
   - says: ['A backup restores runs, data, models and the history']
     tests:
       - 'test/e2e/operations/backup.journey.ts > %s: runs, data, models and calls are restored'
@@ -1182,7 +1182,7 @@ elsewhere:
       - apps/worker/test/python/locks.journey.ts
   - says: [A worker and the modules that it loads share one copy of Celeriac]
     tests:
-      - apps/cli/test/one-copy.itest.ts
+      - apps/cli/test/launch/one-copy.itest.ts
   - says: [A durable call survives kills and deploys and repeats no finished step]
     tests:
       - test/durable/workflows.chaos.ts

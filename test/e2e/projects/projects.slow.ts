@@ -6,7 +6,12 @@ import { createServer } from 'node:http'
 import { join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { createFolder, pythonDag, writeFiles, yamlDag } from '../../../apps/cli/test/project-folders.ts'
+import {
+  createFolder,
+  pythonDag,
+  writeFiles,
+  yamlDag,
+} from '../../../apps/cli/test/project/project-folders.ts'
 import { finalStates } from '../../support/api-client.ts'
 import { inProcessCli } from '../../support/in-process-cli.ts'
 import { Platform } from '../../support/platform.ts'

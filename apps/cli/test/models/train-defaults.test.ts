@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest'
+import { completeTraining } from '../../src/commands/models/train-defaults.ts'
+
+function complete(rows: number, type: string, distinct: number, given = {}) {
+  const label = { name: 'y', type, distinct, nulls: 0, top: [{ count: rows / distinct }] }
+  const client = {
+    getDataset: async () => ({ id: 1, name: 'table', rows }),
+    listAlgorithms: async () => ({
+      items: [{ plain_name: 'hist_gbdt', params: { properties: { rare_positive: {} } } }],
+    }),
+    previewDataset: async () => ({ sampled_rows: rows, columns: [label] }),
+  }
+  return completeTraining(client, { dataset: 1, target: 'y', params: {}, ...given }, () => {})
+}
+
+test.each([
+  [12, 'integer', 12, 'random_forest', 'regression', undefined],
+  [12, 'integer', 2, 'random_forest', undefined, 'y'],
+  [4, 'string', 2, 'random_forest', undefined, undefined],
+  [5_000, 'string', 3, 'hist_gbdt', undefined, 'y'],
+])(
+  '%i rows with a target of type %s and %i values get %s',
+  async (rows, type, distinct, chosen, task, stratify) => {
+    const { algorithm, params, split } = await complete(rows, type, distinct)
+    expect([algorithm, params['task'], split]).toEqual([chosen, task, { test: 0.2, stratify }])
+  },
+)
+
+test("the user's choices take precedence", async () => {
+  const given = { algorithm: 'knn', split: 0.5, transforms: [] }
+  expect(await complete(12, 'integer', 12, given)).toEqual({ dataset: 1, target: 'y', params: {}, ...given })
+})
+
+test('the rarer of two labels is positive, if the trainer has that parameter', async () => {
+  expect((await complete(5_000, 'string', 2)).params).toEqual({ rare_positive: true })
+  expect((await complete(5_000, 'string', 2, { algorithm: 'own' })).params).toEqual({})
+})

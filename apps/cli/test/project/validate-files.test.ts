@@ -1,0 +1,65 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { installedAlgorithms } from '../../src/installed-algorithms.ts'
+import { runCli, stubServer } from '../cli-harness.ts'
+
+let directory: string
+beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'celeriac-cli-'))
+})
+afterAll(() => rm(directory, { recursive: true, force: true }))
+
+const source = `name: 银行
+dag:
+  operator_list: [a]
+  operator_rels: {}
+  operator_details: { a: { algo_name: algo_local_pass_through } }
+`
+/** The same text in GB18030: its two characters are the only ones that are not ASCII. */
+const gb18030 = Buffer.concat([
+  Buffer.from('name: '),
+  Buffer.of(0xd2, 0xf8, 0xd0, 0xd0),
+  Buffer.from(source.slice('name: 银行'.length)),
+])
+
+async function validate(name: string, content: string | Buffer, ...more: string[]) {
+  const file = join(directory, name)
+  await writeFile(file, content)
+  return runCli('validate', file, ...more)
+}
+
+test('a document in UTF-16 is read, one in another encoding refused by its name', async () => {
+  for (const text of [source, `\uFEFF${source}`]) {
+    const { code, out } = await validate('utf16.yaml', Buffer.from(text, 'utf16le'), '--json')
+    expect([code, JSON.parse(out)]).toEqual([0, expect.objectContaining({ valid: true, name: '银行' })])
+  }
+  const refused = await validate('gbk.yaml', gb18030)
+  expect(refused.code).toBe(4)
+  expect(refused.out).toContain('iconv -f GB18030 -t UTF-8')
+})
+
+test('a document that cannot be read is not submitted', async () => {
+  const server = await stubServer(() => ({ body: {} }))
+  const file = join(directory, 'gbk.yaml')
+  await writeFile(file, gb18030)
+  const { code, err } = await server.run('run', file)
+  await server.close()
+  expect([code, server.asked]).toEqual([4, []])
+  expect(err).toContain('GB18030')
+})
+
+test('a faulty manifest is named, and the other algorithms are there', async () => {
+  const manifest = join(directory, 'algo_local_broken.json')
+  await writeFile(manifest, '{')
+  const { code, err } = await validate('good.yaml', source, '--algorithms-dir', directory)
+  expect([code, err]).toEqual([0, expect.stringContaining(manifest)])
+})
+
+test('a service starts with the algorithms that are whole', async () => {
+  await writeFile(join(directory, 'algo_local_broken.json'), '{')
+  const catalog = await installedAlgorithms(directory)
+  expect(catalog.names()).toContain('algo_local_read_file')
+  expect(catalog.names()).not.toContain('algo_local_broken')
+})
