@@ -6,7 +6,7 @@ import type { DagDocument, Edge, Operator, Point } from '../document/document.ts
 import type { DocumentSession } from '../document/session.ts'
 import type { GraphView } from '../graph/graph-view.ts'
 import type { PortPlace } from '../graph/port.tsx'
-import type { PaletteEntry } from './palette-entries.ts'
+import type { PaletteEntry } from './palette/palette-entries.ts'
 
 /** What has been opened over the canvas. */
 export type Popup =

@@ -1,14 +1,14 @@
 import { useTranslation } from 'react-i18next'
 import type { GraphView } from '../graph/graph-view.ts'
-import { AddPopup } from './add-popup.tsx'
+import { AddPopup } from './palette/add-popup.tsx'
 import { Canvas } from './canvas.tsx'
-import { ConnectPopup } from './connect-popup.tsx'
+import { ConnectPopup } from './commands/connect-popup.tsx'
 import { useEditor, useEditorState, type Shown } from './editor-state.ts'
 import styles from './editor-views.module.css'
-import { FindPopup } from './find-popup.tsx'
-import { KeysDialog } from './keys-dialog.tsx'
-import { OperatorList } from './operator-list.tsx'
-import { YamlPanel } from './yaml-panel.tsx'
+import { FindPopup } from './commands/find-popup.tsx'
+import { KeysDialog } from './commands/keys-dialog.tsx'
+import { OperatorList } from './panels/operator-list.tsx'
+import { YamlPanel } from './yaml/yaml-panel.tsx'
 
 export interface EditorViewsProps {
   readonly shown: Shown

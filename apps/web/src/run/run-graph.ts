@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
-import { fitLayout, needsLayout, placeMissing } from '../canvas/missing-places.ts'
+import { fitLayout, needsLayout, placeMissing } from '../canvas/layout/missing-places.ts'
 import {
   manifestOf,
   emptyDocumentWith,

@@ -1,7 +1,7 @@
 import type { ProblemView } from '@celeriac/contracts/http'
 import { api } from '../api/client.ts'
 import { documentBodyOf, type Editor, type TrialScope } from '../canvas/editor-state.ts'
-import { listUnreadProblems } from '../canvas/unread-fields.ts'
+import { listUnreadProblems } from '../canvas/problems/unread-fields.ts'
 import { removeOperators } from '../document/commands/index.ts'
 import type { DagDocument } from '../document/document.ts'
 import { reachedFrom } from '../document/ports.ts'

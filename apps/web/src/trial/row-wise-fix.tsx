@@ -1,6 +1,6 @@
 import { useTranslation } from 'react-i18next'
 import { useEditor, useEditorState } from '../canvas/editor-state.ts'
-import { show } from '../canvas/navigate.ts'
+import { show } from '../canvas/commands/navigate.ts'
 import { useTitles } from '../canvas/titles.ts'
 import { setParam } from '../document/commands/index.ts'
 import { readRowWiseAdvice } from '../text/server-text.ts'

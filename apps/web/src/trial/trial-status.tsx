@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import { Eraser, Square } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { CommandButton } from '../canvas/command-button.tsx'
+import { CommandButton } from '../canvas/commands/command-button.tsx'
 import { useLiveRun } from '../run/live-run.ts'
 import { valueText } from '../run/parameters.ts'
 import { isFinalRun } from '../run/run-changes.ts'

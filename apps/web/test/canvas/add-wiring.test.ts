@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
-import { listLikelyNext } from '../../src/canvas/add-sources.ts'
-import { wireAdded, wireThrough } from '../../src/canvas/add-wiring.ts'
-import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
+import { listLikelyNext } from '../../src/canvas/palette/add-sources.ts'
+import { wireAdded, wireThrough } from '../../src/canvas/palette/add-wiring.ts'
+import { findEntries, idOfEntry } from '../../src/canvas/palette/palette-entries.ts'
 import { addOperator } from '../../src/document/commands/index.ts'
 import { emptyDocumentWith, ManifestIndex, readDocument } from '../../src/document/document.ts'
 

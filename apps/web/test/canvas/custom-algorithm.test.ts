@@ -4,7 +4,7 @@ import { Ruler, Wand2 } from 'lucide-react'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
-import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
+import { findEntries, idOfEntry } from '../../src/canvas/palette/palette-entries.ts'
 import { ManifestIndex } from '../../src/document/document.ts'
 import { chooseOperatorIcon } from '../../src/ui/operator-icon.tsx'
 

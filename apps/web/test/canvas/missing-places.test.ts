@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createEditor } from '../../src/canvas/create-editor.ts'
-import { placeForViewing } from '../../src/canvas/lay-out.ts'
+import { placeForViewing } from '../../src/canvas/layout/lay-out.ts'
 import { measureBox, noteSize } from '../../src/graph/geometry.ts'
 import { overlaps } from '../../src/graph/view-window.ts'
 import { inProcess } from '../document/documents.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { uncoverOperators } from '../../src/canvas/note-places.ts'
+import { uncoverOperators } from '../../src/canvas/layout/note-places.ts'
 import { readDocument } from '../../src/document/document.ts'
 import { readNotes } from '../../src/document/notes.ts'
 import { measureBox, noteSize } from '../../src/graph/geometry.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
-import { findUnprepared, insertSteps, planSteps } from '../../src/canvas/prepare-trainer.ts'
+import { findUnprepared, insertSteps, planSteps } from '../../src/canvas/palette/prepare-trainer.ts'
 import { ManifestIndex, readDocument } from '../../src/document/document.ts'
 
 const manifests = new ManifestIndex(catalog.all())

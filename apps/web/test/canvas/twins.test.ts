@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { englishName } from '../../src/api/algorithm-names.ts'
-import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
+import { findEntries, idOfEntry } from '../../src/canvas/palette/palette-entries.ts'
 
 const local = catalog.get('algo_local_split_data')!
 const twin = { ...local, algo_name: 'algo_dc_split_data' }

@@ -1,7 +1,7 @@
 import type { JsonObject } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { catalog, findings, parsed } from '../../../../packages/dag/test/document/documents.ts'
-import { findEntries } from '../../src/canvas/palette-entries.ts'
+import { findEntries } from '../../src/canvas/palette/palette-entries.ts'
 import * as commands from '../../src/document/commands/index.ts'
 import {
   type DagDocument,

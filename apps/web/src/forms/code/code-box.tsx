@@ -1,5 +1,5 @@
 import { useContext, useEffect, useEffectEvent, useImperativeHandle, useRef, useState, type Ref } from 'react'
-import { offsetOf } from '../../canvas/problem-places.ts'
+import { offsetOf } from '../../canvas/problems/problem-places.ts'
 import { objectIn } from '../../document/json.ts'
 import { Fault } from '../../ui/fault.tsx'
 import type { TextEditor, TextEditorOptions, TextMark } from '../../ui/text-editor.ts'

@@ -10,7 +10,7 @@ import {
   type Shown,
 } from '../../canvas/editor-state.ts'
 import { EditorViews } from '../../canvas/editor-views.tsx'
-import { useKeys } from '../../canvas/keys.ts'
+import { useKeys } from '../../canvas/commands/keys.ts'
 import type { GraphView } from '../../graph/graph-view.ts'
 import { useCancelRun } from '../../run/run-commands.ts'
 import { loadTrials, noTrials, type KeptTrials } from '../../trial/kept-trials.ts'

@@ -12,10 +12,10 @@ import {
   Upload,
 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { CommandButton } from '../../canvas/command-button.tsx'
-import { commandOf, type CommandId } from '../../canvas/editor-commands.ts'
+import { CommandButton } from '../../canvas/commands/command-button.tsx'
+import { commandOf, type CommandId } from '../../canvas/commands/editor-commands.ts'
 import { useEditor, useEditorState, type Shown } from '../../canvas/editor-state.ts'
-import { showKeys } from '../../canvas/keys.ts'
+import { showKeys } from '../../canvas/commands/keys.ts'
 import { IconButton } from '../../ui/button.tsx'
 import { MenuButton, type MenuEntry } from '../../ui/menu.tsx'
 import styles from './editor.module.css'
