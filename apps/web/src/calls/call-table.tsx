@@ -1,6 +1,6 @@
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
-import { Tag } from '../learn/tag.tsx'
+import { Tag } from '../ui/tag.tsx'
 import { Took, useFormats, When } from '../ui/format.tsx'
 import { Table, type Column, type Selection } from '../ui/table.tsx'
 import type { CallFilter } from './call-filter.ts'

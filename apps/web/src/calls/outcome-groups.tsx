@@ -1,7 +1,7 @@
 import type { TaskCallOutcomeView, TaskChangeView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
-import { Tag } from '../learn/tag.tsx'
+import { Tag } from '../ui/tag.tsx'
 import { Note } from '../ui/fault.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { useReasonText } from './call-state.tsx'

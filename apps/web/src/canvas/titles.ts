@@ -9,7 +9,7 @@ import { manifestOf, type DagDocument } from '../document/document.ts'
 import { titleIn } from '../forms/value-shape.ts'
 import { labelPort, titleOf } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
-import { pickDataset } from '../learn/pick-dataset.ts'
+import { pickDataset } from '../datasets/pick-dataset.ts'
 import { useEditor } from './editor-state.ts'
 
 export interface Titles {

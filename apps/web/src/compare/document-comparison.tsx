@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { Tag } from '../learn/tag.tsx'
+import { Tag } from '../ui/tag.tsx'
 import { Loaded } from '../ui/loaded.tsx'
 import { listChangedFiles, type ChangedFile } from './code-files.ts'
 import styles from './comparison.module.css'

@@ -5,7 +5,7 @@ import type { Algorithms } from '../api/algorithms.ts'
 import { manifestOf, type DagDocument } from '../document/document.ts'
 import type { Previewed } from '../preview/preview-state.ts'
 import { currentPreview } from '../preview/same-work.ts'
-import { pickDataset } from '../learn/pick-dataset.ts'
+import { pickDataset } from '../datasets/pick-dataset.ts'
 
 export interface ColumnChoice extends PortColumn {
   /** `nulls` was counted at this very input. Otherwise rows may have been dropped or repeated since. */

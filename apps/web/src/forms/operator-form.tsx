@@ -26,7 +26,7 @@ import { referenceChoices, ReferenceChoicesContext } from './reference-choices.t
 import { TaskForm } from './task-form.tsx'
 import type { FaultsByField } from './use-faults.ts'
 import { useTrialColumns } from './use-trial-columns.ts'
-import { pickDataset } from '../learn/pick-dataset.ts'
+import { pickDataset } from '../datasets/pick-dataset.ts'
 
 export interface OperatorFormProps {
   readonly dag: string | null

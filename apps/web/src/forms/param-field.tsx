@@ -21,7 +21,7 @@ import { TypedInput } from './typed-input.tsx'
 import { ValueInput } from './value-input.tsx'
 import type { ValueInputProps } from './value-props.ts'
 import { canShow, classifyDefault, titleIn } from './value-shape.ts'
-import { pickDataset } from '../learn/pick-dataset.ts'
+import { pickDataset } from '../datasets/pick-dataset.ts'
 
 export interface ParamFieldProps {
   readonly name: string

@@ -1,6 +1,6 @@
 import type { ExperimentView, RunSummaryView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { Tag } from '../learn/tag.tsx'
+import { Tag } from '../ui/tag.tsx'
 
 type MarkedRun = Pick<
   RunSummaryView,

@@ -1,6 +1,6 @@
 import type { TableChartView } from '@celeriac/contracts/http'
 import type { EChartsCoreOption } from 'echarts/core'
-import { histogramOption, scatterOption } from '../learn/chart-options.ts'
+import { histogramOption, scatterOption } from '../report/chart-options.ts'
 
 export function buildChartOption(
   { kind, x, y, points }: TableChartView,

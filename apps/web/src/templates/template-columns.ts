@@ -1,5 +1,5 @@
 import { findIndexColumns, type DatasetPreviewView } from '@celeriac/contracts/http'
-import { isRowNumber } from '../learn/training.ts'
+import { isRowNumber } from '../training/training.ts'
 import type { TemplateChoice, TemplateId } from './templates.ts'
 
 type Sample = Pick<DatasetPreviewView, 'columns' | 'sampled_rows'>

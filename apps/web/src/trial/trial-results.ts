@@ -3,7 +3,7 @@ import type { JsonObject } from '@celeriac/core'
 import { hasSameDefaults } from '../document/commands/set-document.ts'
 import type { DagDocument, Operator } from '../document/document.ts'
 import { isEqual, objectIn, textIn } from '../document/json.ts'
-import { readDatasetReference } from '../learn/pick-dataset.ts'
+import { readDatasetReference } from '../datasets/pick-dataset.ts'
 
 /** A run, with the document that it ran. */
 export interface Trial {

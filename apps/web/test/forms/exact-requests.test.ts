@@ -2,7 +2,7 @@ import type { ScheduleView } from '@celeriac/contracts/http'
 import { parseExact, stringifyDecoded } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
-import { paramValues } from '../../src/learn/params.ts'
+import { paramValues } from '../../src/training/params.ts'
 import { bodyOf, formOf } from '../../src/pages/schedules/schedule-form.ts'
 import { spellDefault } from '../../src/run/start/run-values.ts'
 

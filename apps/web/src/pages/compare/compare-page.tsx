@@ -4,7 +4,7 @@ import { X } from 'lucide-react'
 import { useMemo, useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms, useAlgorithmTitle } from '../../api/algorithms.ts'
-import { Tag } from '../../learn/tag.tsx'
+import { Tag } from '../../ui/tag.tsx'
 import { useSearchState } from '../../app/search.ts'
 import {
   alignOperators,

@@ -1,7 +1,7 @@
 import type { DagGridView, DagSummaryView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
-import { Tag } from '../../learn/tag.tsx'
+import { Tag } from '../../ui/tag.tsx'
 import styles from './dag-labels.module.css'
 
 interface LabelsProps {

@@ -1,6 +1,6 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { Small } from '../../learn/tag.tsx'
+import { Small } from '../../ui/tag.tsx'
 import { Values } from '../../run/output/columns-table.tsx'
 import type { ColumnProfile } from '../../report/sidecar.ts'
 import { useFormats } from '../../ui/format.tsx'

@@ -1,13 +1,13 @@
 import type { DatasetReadingView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { useValueText } from '../../learn/reading-fields.tsx'
+import { useValueText } from '../../datasets/reading-fields.tsx'
 import {
   isRepeated,
   textsOf,
   withChoice,
   type OptionName,
   type OptionTexts,
-} from '../../learn/reading-options.ts'
+} from '../../datasets/reading-options.ts'
 import { Button } from '../../ui/button.tsx'
 import { Card, Facts } from '../../ui/page.tsx'
 import styles from './dataset.module.css'

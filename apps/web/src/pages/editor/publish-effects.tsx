@@ -2,7 +2,7 @@ import type { DocumentScheduleView, ScheduleView } from '@celeriac/contracts/htt
 import { useTranslation } from 'react-i18next'
 import { useEditorState } from '../../canvas/editor-state.ts'
 import { useTitles } from '../../canvas/titles.ts'
-import { Tag } from '../../learn/tag.tsx'
+import { Tag } from '../../ui/tag.tsx'
 import { problemText } from '../../text/server-text.ts'
 import { Note } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'

@@ -14,7 +14,7 @@ import {
   XCircle,
   type LucideIcon,
 } from 'lucide-react'
-import type { LinkButtonProps } from '../../learn/link-button.tsx'
+import type { LinkButtonProps } from '../../ui/link-button.tsx'
 import type { Tone } from '../../ui/state.tsx'
 
 type Place = Pick<LinkButtonProps, 'to' | 'params' | 'search'>

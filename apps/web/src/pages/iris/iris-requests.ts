@@ -1,7 +1,7 @@
 /** The example application has routes of its own, outside `/api/v1`. */
 import type { ApiRequest } from '@celeriac/client'
 import type { IrisTrainingView, IrisView } from '@celeriac/contracts/http'
-import type { FlowerTexts } from '../../learn/iris.ts'
+import type { FlowerTexts } from '../../models/iris.ts'
 
 export const irisRequests = {
   list: (): ApiRequest<readonly IrisView[]> => ({ method: 'GET', path: '/api/iris/' }),

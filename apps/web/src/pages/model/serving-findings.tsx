@@ -1,7 +1,7 @@
 import type { ModelView } from '@celeriac/contracts/http'
 import type { WarningCode } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
-import { isFromTrial, isHeldForDoubt } from '../../learn/model-lines.ts'
+import { isFromTrial, isHeldForDoubt } from '../../models/model-lines.ts'
 import { Warnings } from '../../run/warnings.tsx'
 import { Note } from '../../ui/fault.tsx'
 

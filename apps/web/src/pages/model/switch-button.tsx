@@ -4,7 +4,7 @@ import { useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
-import { ActButton, type ActButtonProps } from '../../learn/act-button.tsx'
+import { ActButton, type ActButtonProps } from '../../ui/act-button.tsx'
 import { Note } from '../../ui/fault.tsx'
 import { Checkbox } from '../../ui/fields.tsx'
 

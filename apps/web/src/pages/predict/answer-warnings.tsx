@@ -1,5 +1,5 @@
 import { useTranslation } from 'react-i18next'
-import type { Answer } from '../../learn/ask-model.ts'
+import type { Answer } from '../../models/ask-model.ts'
 import { Note } from '../../ui/fault.tsx'
 
 const shownRows = 10

@@ -1,9 +1,9 @@
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { basePath } from '../../api/base-path.ts'
-import { CodeBlock } from '../../learn/code-block.tsx'
-import { curlText, pythonText, type PredictRequest } from '../../learn/request-text.ts'
-import { Small } from '../../learn/tag.tsx'
+import { CodeBlock } from '../../ui/code-block.tsx'
+import { curlText, pythonText, type PredictRequest } from '../../models/request-text.ts'
+import { Small } from '../../ui/tag.tsx'
 import { Card } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 

@@ -1,8 +1,8 @@
 import type { Explanation, PredictionsView } from '@celeriac/contracts/http'
 import { Fragment } from 'react'
 import { useTranslation } from 'react-i18next'
-import { textOf } from '../../learn/signature.ts'
-import { Small } from '../../learn/tag.tsx'
+import { textOf } from '../../models/signature.ts'
+import { Small } from '../../ui/tag.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import styles from './predict.module.css'
 

@@ -3,7 +3,7 @@ import { CalendarOff, CalendarPlus } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
-import { ActButton } from '../../learn/act-button.tsx'
+import { ActButton } from '../../ui/act-button.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 

@@ -2,7 +2,7 @@ import { canBeCompared, comparisonAlgorithm } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import { isOnSpark } from '../../api/algorithm-names.ts'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
-import { ParamsFields } from '../../learn/params-fields.tsx'
+import { ParamsFields } from '../../training/params-fields.tsx'
 import {
   chooseAlgorithm,
   chosenFeatures,
@@ -10,7 +10,7 @@ import {
   listRivals,
   preparations,
   usualPreparations,
-} from '../../learn/training.ts'
+} from '../../training/training.ts'
 import { Checkbox, Select } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
 import type { ColumnsPartProps } from './target-card.tsx'

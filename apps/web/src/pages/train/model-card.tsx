@@ -1,6 +1,6 @@
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../../api/algorithms.ts'
-import { isSupervised } from '../../learn/training.ts'
+import { isSupervised } from '../../training/training.ts'
 import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
 import type { PartProps } from './target-card.tsx'

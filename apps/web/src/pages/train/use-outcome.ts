@@ -1,9 +1,9 @@
 import { findKeptOutcome, listOutcomes, type DatasetView, type Outcome } from '@celeriac/contracts/http'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
-import { previewRows } from '../../learn/dataset-preview.ts'
-import { modelLines } from '../../learn/model-lines.ts'
-import type { TrainingChoice } from '../../learn/training.ts'
+import { previewRows } from '../../datasets/dataset-preview.ts'
+import { modelLines } from '../../models/model-lines.ts'
+import type { TrainingChoice } from '../../training/training.ts'
 
 export interface OutcomeChoice {
   readonly outcomes: readonly Outcome[]

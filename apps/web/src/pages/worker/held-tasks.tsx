@@ -1,7 +1,7 @@
 import type { HeldTaskView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
-import { Small } from '../../learn/tag.tsx'
+import { Small } from '../../ui/tag.tsx'
 import { Took, When } from '../../ui/format.tsx'
 import { Card } from '../../ui/page.tsx'
 import { Table, type Column } from '../../ui/table.tsx'

@@ -2,7 +2,7 @@
 import type { BrokerView, HeldTaskView, WorkerDetailsView, WorkerView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
-import { Tag } from '../../learn/tag.tsx'
+import { Tag } from '../../ui/tag.tsx'
 import { Note } from '../../ui/fault.tsx'
 import styles from './workers.module.css'
 

@@ -1,6 +1,6 @@
 import type { WorkerSummaryView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { Small } from '../../learn/tag.tsx'
+import { Small } from '../../ui/tag.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { StatTiles } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'

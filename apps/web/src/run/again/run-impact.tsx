@@ -1,6 +1,6 @@
 import type { PlannedEffectView, RunImpactView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { Tag } from '../../learn/tag.tsx'
+import { Tag } from '../../ui/tag.tsx'
 import { Note } from '../../ui/fault.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import styles from './again.module.css'

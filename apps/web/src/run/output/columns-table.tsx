@@ -1,5 +1,5 @@
 import { useTranslation } from 'react-i18next'
-import { Small } from '../../learn/tag.tsx'
+import { Small } from '../../ui/tag.tsx'
 import { useTypeName } from '../../table/type-names.ts'
 import { useFormats } from '../../ui/format.tsx'
 import { Table } from '../../ui/table.tsx'

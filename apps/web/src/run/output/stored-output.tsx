@@ -1,7 +1,7 @@
 import { storedFileName, type OutputView, type StoredSidecar } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
-import { Small } from '../../learn/tag.tsx'
+import { Small } from '../../ui/tag.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Facts, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'

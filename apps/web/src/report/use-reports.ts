@@ -2,7 +2,7 @@ import type { OutputView } from '@celeriac/contracts/http'
 import { useQueries } from '@tanstack/react-query'
 import { requests } from '../api/client.ts'
 import { readQuery, useRead } from '../api/queries.ts'
-import type { ReportChart, Sidecar } from '../report/sidecar.ts'
+import type { ReportChart, Sidecar } from './sidecar.ts'
 
 /**
  * Charts of the reports of a run; with the operator that deployed a model, only those that stand in front of it.

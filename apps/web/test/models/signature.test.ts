@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { readCell, type Input } from '../../src/learn/signature.ts'
+import { readCell, type Input } from '../../src/models/signature.ts'
 
 const input = (type: Input['type'], nullable = false): Input => ({ name: 'x', type, nullable })
 

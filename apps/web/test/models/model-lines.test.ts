@@ -1,6 +1,6 @@
 import type { ModelView } from '@celeriac/contracts/http'
 import { expect, it } from 'vitest'
-import { modelLines, isFromTrial } from '../../src/learn/model-lines.ts'
+import { modelLines, isFromTrial } from '../../src/models/model-lines.ts'
 import { chooseLeadingMeasures } from '../../src/report/measures.ts'
 
 const version = (name: string, number: number, more: Partial<ModelView> = {}): ModelView =>

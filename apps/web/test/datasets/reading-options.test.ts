@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { queryOf, textsOf, withChoice } from '../../src/learn/reading-options.ts'
+import { queryOf, textsOf, withChoice } from '../../src/datasets/reading-options.ts'
 
 const options = (query: string) => [...new URLSearchParams(query)].map(([name, value]) => ({ name, value }))
 

@@ -1,7 +1,7 @@
 /** Charts as data: what ECharts is given. */
 import type { ModelDriftView } from '@celeriac/contracts/http'
 import type { EChartsCoreOption } from 'echarts/core'
-import type { Bin } from './histogram.ts'
+import type { Bin } from '../datasets/histogram.ts'
 
 /** Room for the labels of the axes and nothing else. */
 const grid = { left: 8, right: 14, top: 14, bottom: 8, containLabel: true }

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
-import { curlText, pythonText } from '../../src/learn/request-text.ts'
+import { curlText, pythonText } from '../../src/models/request-text.ts'
 
 const request = {
   server: 'http://localhost:8780',

@@ -1,5 +1,5 @@
 import { ProgressBar } from 'react-aria-components'
-import { useFormats } from '../ui/format.tsx'
+import { useFormats } from './format.tsx'
 import styles from './learn.module.css'
 
 export interface ProgressProps {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { ApiError } from '../../src/api/client.ts'
-import { totalMs } from '../../src/learn/ask-model.ts'
-import { rowFaults } from '../../src/learn/row-faults.ts'
+import { totalMs } from '../../src/models/ask-model.ts'
+import { rowFaults } from '../../src/models/row-faults.ts'
 
 it('reads how long an answer took', () => {
   expect(totalMs('queue;dur=20.862, compute;dur=0.138, total;dur=31')).toBe(31)

@@ -2,7 +2,7 @@ import { useTranslation } from 'react-i18next'
 import { Button } from '../ui/button.tsx'
 import { Checkbox } from '../ui/fields.tsx'
 import styles from './column-choice.module.css'
-import { Small } from './tag.tsx'
+import { Small } from '../ui/tag.tsx'
 
 export interface ColumnChoiceProps {
   readonly label: string

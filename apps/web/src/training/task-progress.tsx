@@ -11,8 +11,8 @@ import { Fault } from '../ui/fault.tsx'
 import { Took } from '../ui/format.tsx'
 import { Row, Stack } from '../ui/page.tsx'
 import { State } from '../ui/state.tsx'
-import { LinkButton } from './link-button.tsx'
-import { Progress } from './progress.tsx'
+import { LinkButton } from '../ui/link-button.tsx'
+import { Progress } from '../ui/progress.tsx'
 import styles from './task-progress.module.css'
 
 /** How far a run has come, stage by stage, as the operators tell it. */

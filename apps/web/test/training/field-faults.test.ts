@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { ApiError } from '../../src/api/client.ts'
-import { fieldFaults } from '../../src/learn/field-faults.ts'
+import { fieldFaults } from '../../src/training/field-faults.ts'
 
 const problem = (path: string, message: string, severity: 'error' | 'warning' = 'error') =>
   ({ code: 'x', severity, message, line: null, column: null, path, suggestion: null }) as const

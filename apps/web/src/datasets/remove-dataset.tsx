@@ -3,7 +3,7 @@ import { Trash2 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../api/client.ts'
 import { useWhyNotInTeam } from '../api/session.ts'
-import { ActButton } from './act-button.tsx'
+import { ActButton } from '../ui/act-button.tsx'
 
 export interface RemoveDatasetProps {
   readonly dataset: DatasetView

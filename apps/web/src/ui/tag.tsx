@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react'
-import type { Tone } from '../ui/state.tsx'
+import type { Tone } from './state.tsx'
 import styles from './learn.module.css'
 
 export const Tag = ({ children, tone = 'idle' }: { readonly children: ReactNode; readonly tone?: Tone }) => (

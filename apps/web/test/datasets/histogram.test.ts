@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { histogramOf } from '../../src/learn/histogram.ts'
+import { histogramOf } from '../../src/datasets/histogram.ts'
 
 it('counts every value once, in bins that follow each other', () => {
   const values = fc.array(fc.double({ min: -1e6, max: 1e6, noNaN: true }), { minLength: 1 })

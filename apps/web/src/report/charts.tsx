@@ -2,7 +2,7 @@ import { useMemo } from 'react'
 import { Chart } from '../ui/chart.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { histogramOption, scatterOption, type Scatter } from './chart-options.ts'
-import type { Bin } from './histogram.ts'
+import type { Bin } from '../datasets/histogram.ts'
 
 export interface HistogramProps {
   readonly label: string

@@ -2,10 +2,10 @@ import type { LucideIcon } from 'lucide-react'
 import { useRef, useState, type ReactNode } from 'react'
 import { useChange, type Resource } from '../api/queries.ts'
 import { useWhyNot, type Role } from '../api/session.ts'
-import { Button, IconButton } from '../ui/button.tsx'
-import { Dialog } from '../ui/dialog.tsx'
-import { Fault } from '../ui/fault.tsx'
-import { Stack } from '../ui/page.tsx'
+import { Button, IconButton } from './button.tsx'
+import { Dialog } from './dialog.tsx'
+import { Fault } from './fault.tsx'
+import { Stack } from './page.tsx'
 
 export interface ActButtonProps {
   readonly label: string

@@ -1,8 +1,8 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { expect, it } from 'vitest'
-import { findRoundedParams } from '../../src/learn/params.ts'
-import { chooseAlgorithm, trainBody, type TrainingChoice } from '../../src/learn/training.ts'
+import { findRoundedParams } from '../../src/training/params.ts'
+import { chooseAlgorithm, trainBody, type TrainingChoice } from '../../src/training/training.ts'
 
 const column = (name: string, type: DatasetView['columns'][number]['type'], nulls = 0) => ({
   name,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { readPastedRows } from '../../src/learn/pasted-rows.ts'
-import type { Input } from '../../src/learn/signature.ts'
+import { readPastedRows } from '../../src/models/pasted-rows.ts'
+import type { Input } from '../../src/models/signature.ts'
 
 const inputs: readonly Input[] = [
   { name: 'age', type: 'number', nullable: false },

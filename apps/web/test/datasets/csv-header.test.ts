@@ -2,7 +2,7 @@ import { readingOptionsSchema } from '@celeriac/contracts/http'
 import { readCsvHeader } from '@celeriac/tabular/browser'
 import { expect, it } from 'vitest'
 import { uploaded } from '../../../../packages/tabular/test/uploaded.ts'
-import { headerOptionsOf } from '../../src/learn/reading-options.ts'
+import { headerOptionsOf } from '../../src/datasets/reading-options.ts'
 
 const headerOf = (content: string | Buffer, options = {}) =>
   readCsvHeader(new Blob([Buffer.from(content)]), headerOptionsOf(options))

@@ -1,4 +1,4 @@
-import { CopyButton } from '../ui/copy-button.tsx'
+import { CopyButton } from './copy-button.tsx'
 import styles from './learn.module.css'
 
 export const CodeBlock = ({ label, text }: { readonly label: string; readonly text: string }) => (

@@ -1,7 +1,7 @@
 import { Link, type LinkProps } from '@tanstack/react-router'
 import type { LucideIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
-import styles from '../ui/button.module.css'
+import styles from './button.module.css'
 
 export interface LinkButtonProps {
   readonly to: LinkProps['to']
