@@ -24,9 +24,9 @@ test.each(Object.entries({ Celeriac, Task, Signature, AsyncResult, GroupResult, 
 test.each([
   ['CeleriacOptions', 'CeleriacOptions', 'app/app-options.ts'],
   ['TaskDeclarationOptions', 'TaskDeclarationOptions', 'app/task-declaration.ts'],
-  ['TaskDeclarationOptions', 'TaskOptions', 'worker/plain/registered-task.ts'],
+  ['TaskDeclarationOptions', 'TaskOptions', 'worker/plain/app/registered-task.ts'],
   ['CallOptions', 'CallOptions', 'app/call-options.ts'],
-  ['TaskContext', 'TaskContext', 'worker/plain/task-context.ts'],
+  ['TaskContext', 'TaskContext', 'worker/plain/app/task-context.ts'],
 ])('the section %s has every member of %s', (heading, type, file) => {
   const source = readFileSync(join(root, 'packages/queue/src', file), 'utf8')
   const [, body = ''] = new RegExp(`^export interface ${type}\\b[^{]*\\{([^]*?)^\\}`, 'm').exec(source) ?? []

@@ -53,9 +53,9 @@ export {
   type TaskRoute,
   type TaskValue,
 } from '@celeriac/celery'
-export type { ScaleRange } from './worker/plain/autoscaler.ts'
-export { containHandlerErrors } from './worker/plain/current-task.ts'
-export { importTaskApp, loadTaskApp, type HasTaskApp } from './worker/plain/load-task-app.ts'
+export type { ScaleRange } from './worker/plain/waiting/autoscaler.ts'
+export { containHandlerErrors } from './worker/plain/app/current-task.ts'
+export { importTaskApp, loadTaskApp, type HasTaskApp } from './worker/plain/app/load-task-app.ts'
 export type { LimitKey, TaskLimitOptions } from './limits/limit-options.ts'
 export type { HistoryOptions } from './history/history-options.ts'
 export { taskLimitMetricTable } from './limits/metrics.ts'
@@ -65,8 +65,13 @@ export { readinessMetricTable, reportReadiness } from './worker/readiness-metric
 export type { TaskSchedule } from './schedules/task-schedule.ts'
 export { plainTaskMetricTable } from './worker/plain/metrics.ts'
 export type { PlainTasksOptions } from './worker/plain/plain-tasks-options.ts'
-export type { Isolation, RegisteredTask, TaskOptions, TaskRegistry } from './worker/plain/registered-task.ts'
-export type { TaskApp } from './worker/plain/task-app.ts'
+export type {
+  Isolation,
+  RegisteredTask,
+  TaskOptions,
+  TaskRegistry,
+} from './worker/plain/app/registered-task.ts'
+export type { TaskApp } from './worker/plain/app/task-app.ts'
 export { ChildPool, type ChildPoolOptions } from './worker/pool/child-pool.ts'
 export { InlinePool } from './worker/pool/inline-pool.ts'
 export { spawnProcess, spawnThread, type SpawnOptions } from './worker/pool/spawn-child.ts'
@@ -150,8 +155,8 @@ export {
 export { reportPurge } from './history/report-purge.ts'
 export { ClusterState, hasEnded, isAlive, type SeenTask, type SeenWorker } from './events/cluster-state.ts'
 export type { EventHandlers, EventReceiver, EventReceiverOptions } from './events/event-receiver.ts'
-export type { UserControlCommand, WorkerInfo } from './worker/plain/task-app.ts'
-export type { TaskContext, TaskRequest } from './worker/plain/task-context.ts'
+export type { UserControlCommand, WorkerInfo } from './worker/plain/app/task-app.ts'
+export type { TaskContext, TaskRequest } from './worker/plain/app/task-context.ts'
 export { describeDurableCall, type DurableCallDescription } from './durable/describe-call.ts'
 export type { DurableContext } from './durable/durable-context.ts'
 export { emitEvent } from './durable/events.ts'

@@ -3,7 +3,7 @@ import { AppError } from '@celeriac/core'
 import { callSettings } from '../canvas/call-settings.ts'
 import type { Transaction } from '../outbox/transaction.ts'
 import { replacesHeader } from '../revocation/call-time.ts'
-import type { SignatureLike } from '../worker/plain/task-context.ts'
+import type { SignatureLike } from '../worker/plain/app/task-context.ts'
 import type { Sendable, SendableKwargs } from './sendable.ts'
 
 /** How one call is made. Times are seconds. What is left out is as the task, its route or the application say. */

@@ -1,5 +1,5 @@
 import { AppError } from '@celeriac/core'
-import type { TaskRegistry } from '../worker/plain/registered-task.ts'
+import type { TaskRegistry } from '../worker/plain/app/registered-task.ts'
 import type { TaskDeclaration } from './task-declaration.ts'
 
 /** The tasks that a program has declared. */

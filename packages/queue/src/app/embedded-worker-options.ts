@@ -1,6 +1,6 @@
 import type { Logger } from '@celeriac/runtime'
-import type { Isolation } from '../worker/plain/registered-task.ts'
-import type { TaskApp } from '../worker/plain/task-app.ts'
+import type { Isolation } from '../worker/plain/app/registered-task.ts'
+import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import type { CeleriacOptions } from './app-options.ts'
 import type { InProcessServer } from './in-process-server.ts'
 

@@ -8,7 +8,7 @@ import { createLogger, createMetrics, newId, stopNoticeMs, type Logger } from '@
 import { z } from 'zod'
 import { declareMissing } from '../declare-missing.ts'
 import type { PlainTasksOptions } from '../worker/plain/plain-tasks-options.ts'
-import type { TaskApp } from '../worker/plain/task-app.ts'
+import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import { ChildPool } from '../worker/pool/child-pool.ts'
 import { canSpawnChildren, isPoolChild, spawnProcess, spawnThread } from '../worker/pool/spawn-child.ts'
 import { reportReadiness } from '../worker/readiness-metrics.ts'

@@ -10,8 +10,8 @@ import {
 } from '@celeriac/celery'
 import { AppError, messageOf } from '@celeriac/core'
 import { callSettings } from '../canvas/call-settings.ts'
-import type { WorkerHooks, WorkerInfo } from '../worker/plain/task-app.ts'
-import { dictOf, Replaced, type TaskContext, type TaskRequest } from '../worker/plain/task-context.ts'
+import type { WorkerHooks, WorkerInfo } from '../worker/plain/app/task-app.ts'
+import { dictOf, Replaced, type TaskContext, type TaskRequest } from '../worker/plain/app/task-context.ts'
 
 /** A call on its way out. */
 export interface OutgoingCall {

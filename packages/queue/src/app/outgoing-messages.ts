@@ -9,7 +9,7 @@ import {
 import type { Clock, Instant, OutgoingMessage } from '@celeriac/core'
 import { createStamper } from '../identity/stamp-calls.ts'
 import { hasLimits } from '../limits/task-limits.ts'
-import { outgoingCall, type UnsaidOfCall } from '../worker/plain/outgoing-call.ts'
+import { outgoingCall, type UnsaidOfCall } from '../worker/plain/settling/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'
 import { withLaterQueues } from './later-queues.ts'

@@ -2,8 +2,8 @@ import type { z } from 'zod'
 import { decodeJson, encodeJson, TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { withSteps } from '../durable/with-steps.ts'
 import type { TaskLimitOptions } from '../limits/limit-options.ts'
-import type { RegisteredTask, TaskOptions } from '../worker/plain/registered-task.ts'
-import type { TaskContext } from '../worker/plain/task-context.ts'
+import type { RegisteredTask, TaskOptions } from '../worker/plain/app/registered-task.ts'
+import type { TaskContext } from '../worker/plain/app/task-context.ts'
 import type { MiddlewareStack } from './middleware.ts'
 import {
   bindArguments,

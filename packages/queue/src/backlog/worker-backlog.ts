@@ -1,5 +1,5 @@
 import type { Broker, Clock, Instant } from '@celeriac/core'
-import type { TaskApp } from '../worker/plain/task-app.ts'
+import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import { BacklogReader, type QueueBacklog } from './backlog-reader.ts'
 
 export interface WorkerBacklogDeps {

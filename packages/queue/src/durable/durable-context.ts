@@ -1,6 +1,6 @@
 import type { z } from 'zod'
 import type { Signature } from '../canvas/signature.ts'
-import type { SignatureLike, TaskContext } from '../worker/plain/task-context.ts'
+import type { SignatureLike, TaskContext } from '../worker/plain/app/task-context.ts'
 
 export interface StepInfo {
   /** The same for every run of this step in this call. Use it as an idempotency key. */

@@ -1,5 +1,5 @@
 import type { PlainTask } from '../worker/plain/plain-task.ts'
-import { finalFailure, type TaskEnd } from '../worker/plain/settlement.ts'
+import { finalFailure, type TaskEnd } from '../worker/plain/settling/settlement.ts'
 import type { CallJournal } from './call-journal.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { refuseEvent } from './events.ts'

@@ -1,6 +1,6 @@
 import type { MiddlewareStack } from '../app/middleware.ts'
-import type { RegisteredTask } from '../worker/plain/registered-task.ts'
-import type { TaskContext } from '../worker/plain/task-context.ts'
+import type { RegisteredTask } from '../worker/plain/app/registered-task.ts'
+import type { TaskContext } from '../worker/plain/app/task-context.ts'
 import type { DurableTask, HandlerSteps as Steps } from './handler-steps.ts'
 
 /** Wraps a durable handler, inside its middleware. A program that only calls the task never loads the steps. */

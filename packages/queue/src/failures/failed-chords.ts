@@ -11,7 +11,7 @@ import {
 } from '@celeriac/celery'
 import { derivedId } from '@celeriac/runtime'
 import { readReplacedCalls } from '../canvas/replaced-calls.ts'
-import type { ResultWriter } from '../worker/plain/result-writer.ts'
+import type { ResultWriter } from '../worker/plain/settling/result-writer.ts'
 import { ChordJournal } from './chord-journal.ts'
 import { failReplacedCalls, listTaskIds, type FlowDeps } from './replaced-ends.ts'
 import { canResume, renewFollowers } from './retry/retry-followers.ts'

@@ -8,7 +8,7 @@ import type { Broker, Clock, FailurePage, JournalContents, StoredFailure } from 
 import type { Logger } from '@celeriac/runtime'
 import { HistorySender } from '../history/history-sender.ts'
 import type { AppJournal } from '../journal/app-journal.ts'
-import { derivedIds } from '../worker/plain/step-runner.ts'
+import { derivedIds } from '../worker/plain/settling/step-runner.ts'
 import { matchesFilter, toRetriedCall } from './failure-views.ts'
 import { alreadyRetried, publishFaults, refused, retryCauses } from './retry/retry-outcomes.ts'
 import { planRetry, type RetryPlan } from './retry/retry-plan.ts'

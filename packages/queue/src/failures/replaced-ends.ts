@@ -16,7 +16,7 @@ import { encodeOutcome } from '../limits/key-records.ts'
 import type { Outcome } from '../limits/key-state.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
-import { describeReplaced, type Settlement, type TaskEnd } from '../worker/plain/settlement.ts'
+import { describeReplaced, type Settlement, type TaskEnd } from '../worker/plain/settling/settlement.ts'
 import { answersStep } from './answers-step.ts'
 
 export interface FlowDeps extends WorkerNode {

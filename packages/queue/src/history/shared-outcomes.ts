@@ -3,9 +3,9 @@ import { encodeJson, newCall, type PublishStep, type TaskCall, type TaskValue } 
 import { historyLimits } from '@celeriac/contracts/messages'
 import { holdsKnownSecret } from '@celeriac/runtime'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
-import { markSensitive } from '../worker/plain/sensitive-steps.ts'
-import type { Settlement } from '../worker/plain/settlement.ts'
-import type { TaskApp } from '../worker/plain/task-app.ts'
+import { markSensitive } from '../worker/plain/settling/sensitive-steps.ts'
+import type { Settlement } from '../worker/plain/settling/settlement.ts'
+import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import { findSecrets, isContainer, isOperatorCall, type Secrets } from './find-secrets.ts'
 import { readSentCall, type RecordContext } from './worker-records.ts'
 

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
+import { tasksPerSecond } from '../worker/plain/waiting/rate-limit.ts'
 import { isRate, type LimitKey, type TaskLimitOptions } from './limit-options.ts'
 
 /** One entry of a task's `concurrency` or `rate`. */

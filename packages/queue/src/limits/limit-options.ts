@@ -1,7 +1,7 @@
 import { isRedisUrl } from '@celeriac/broker'
 import type { TaskLimitStore } from '@celeriac/core'
 import { z } from 'zod'
-import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
+import { tasksPerSecond } from '../worker/plain/waiting/rate-limit.ts'
 
 /** Calls with equal keys share a limit. A list combines several values. */
 export type LimitKey = string | number | bigint | readonly (string | number | bigint | boolean | null)[]

@@ -7,7 +7,7 @@ import { declareMissing } from '../declare-missing.ts'
 import type { Destinations } from '../destinations.ts'
 import { copyOf, notedReturns } from '../worker/delivery/redelivery.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
-import type { DelayedReturn } from '../worker/plain/delayed-return.ts'
+import type { DelayedReturn } from '../worker/plain/waiting/delayed-return.ts'
 import type { StoreLink } from './store-link.ts'
 import { messageOf } from './stored-call.ts'
 

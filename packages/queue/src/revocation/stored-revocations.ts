@@ -6,7 +6,7 @@ import { findRevocationRecord, isSharedBackend } from '../result/revocation-reco
 import { Abandoned, retryBackoff } from '../worker/delivery/patience.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
-import type { TaskApp } from '../worker/plain/task-app.ts'
+import type { TaskApp } from '../worker/plain/app/task-app.ts'
 
 /**
  * Keeps a worker's revoked ids as complete as the store, so that a call needs no round trip. The store is read at the start,

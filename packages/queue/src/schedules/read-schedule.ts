@@ -1,6 +1,6 @@
 import { AppError, type DueTimes } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import type { RegisteredTask } from '../worker/plain/registered-task.ts'
+import type { RegisteredTask } from '../worker/plain/app/registered-task.ts'
 import type { TaskSchedule } from './task-schedule.ts'
 
 /** Gives the due times of a task that can be called on this schedule. @throws AppError CONFIG_INVALID */

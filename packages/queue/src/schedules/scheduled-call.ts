@@ -4,7 +4,7 @@ import { derivedId, isoOf } from '@celeriac/runtime'
 import { signature } from '../canvas/signature.ts'
 import type { Destinations } from '../destinations.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
-import type { TaskApp } from '../worker/plain/task-app.ts'
+import type { TaskApp } from '../worker/plain/app/task-app.ts'
 
 export interface ScheduledCallDeps extends WorkerNode {
   readonly app: TaskApp

@@ -9,7 +9,7 @@ import { SlotConsumer } from './delivery/slot-consumer.ts'
 import { TaskEvents } from './node/task-events.ts'
 import type { WorkerNode } from './node/worker-node.ts'
 import { plainTaskMetricTable, TaskMeters } from './plain/metrics.ts'
-import type { TaskApp } from './plain/task-app.ts'
+import type { TaskApp } from './plain/app/task-app.ts'
 import { PlainWorker } from './plain/plain-worker.ts'
 import type { ExtensionConsumer, WorkerExtension, WorkerOptions } from './worker-options.ts'
 

@@ -2,7 +2,7 @@ import { createMessageCodec, newCall, type DeliveryOptions } from '@celeriac/cel
 import type { Broker, Clock } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { Destinations } from '../../src/destinations.ts'
-import { outgoingCall } from '../../src/worker/plain/outgoing-call.ts'
+import { outgoingCall } from '../../src/worker/plain/settling/outgoing-call.ts'
 
 const now = Date.parse('2026-01-01T00:00:00Z')
 

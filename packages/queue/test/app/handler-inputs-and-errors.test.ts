@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { z as z3 } from 'zod/v3'
 import { Decimal, Uuid, type TaskSchema, type TaskValue } from '../../src/index.ts'
-import { tasksPerSecond } from '../../src/worker/plain/rate-limit.ts'
+import { tasksPerSecond } from '../../src/worker/plain/waiting/rate-limit.ts'
 import { servedApp } from './served-app.ts'
 
 const none = z.tuple([])

@@ -1,7 +1,7 @@
 import type { JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 import type { Consumers } from '../consumers.ts'
-import type { TaskApp } from '../plain/task-app.ts'
+import type { TaskApp } from '../plain/app/task-app.ts'
 import type { Heartbeat } from './heartbeat.ts'
 import type { QueuePauses } from './queue-pauses.ts'
 import type { ControlCommand } from './remote-control.ts'

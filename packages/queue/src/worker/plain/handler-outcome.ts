@@ -14,10 +14,10 @@ import {
 } from '@celeriac/celery'
 import { retriedMark, StepError } from '../../durable/step-protocol.ts'
 import { planHold, type KeyHold } from '../../limits/key-hold.ts'
-import type { RegisteredTask, TaskOptions } from './registered-task.ts'
+import type { RegisteredTask, TaskOptions } from './app/registered-task.ts'
 import type { JobSignal } from '../pool/job-signal.ts'
-import { runAsCurrentTask, type RunningHandler } from './current-task.ts'
-import { Replaced, RetryRequested, type RetryOptions, type TaskContext } from './task-context.ts'
+import { runAsCurrentTask, type RunningHandler } from './app/current-task.ts'
+import { Replaced, RetryRequested, type RetryOptions, type TaskContext } from './app/task-context.ts'
 
 export type HandlerOutcome =
   | { readonly kind: 'returned'; readonly value: TaskValue }

@@ -1,7 +1,7 @@
 /** During a rolling deploy, a call that this worker does not know or accept may be meant for the next version. */
 import type { PlainTask } from './plain-task.ts'
-import type { TaskEnd } from './settlement.ts'
-import type { StepDeps } from './step-runner.ts'
+import type { TaskEnd } from './settling/settlement.ts'
+import type { StepDeps } from './settling/step-runner.ts'
 
 /** Holds the time at which a worker first put the call back, as text. */
 const sinceHeader = 'celeriac_unknown_since'

@@ -3,8 +3,8 @@ import type { CallPlace, Delivery, JsonObject, JsonValue } from '@celeriac/core'
 import { ReceivedTask } from '../delivery/received-task.ts'
 import { notedReturns, returnsOf } from '../delivery/redelivery.ts'
 import type { RunningJob, TaskPool } from '../pool/task-pool.ts'
-import type { RegisteredTask } from './registered-task.ts'
-import type { TaskRequest } from './task-context.ts'
+import type { RegisteredTask } from './app/registered-task.ts'
+import type { TaskRequest } from './app/task-context.ts'
 
 /** How the worker starts a task that has limits across the fleet. */
 export interface TaskLimitState {

@@ -1,8 +1,8 @@
 import type { TaskPool } from '../pool/task-pool.ts'
-import type { ScaleRange } from './autoscaler.ts'
+import type { ScaleRange } from './waiting/autoscaler.ts'
 import type { QuarantineOptions } from './quarantine.ts'
-import type { Isolation } from './registered-task.ts'
-import type { TaskApp } from './task-app.ts'
+import type { Isolation } from './app/registered-task.ts'
+import type { TaskApp } from './app/task-app.ts'
 
 /** The plain tasks of a worker: Celery's, beside operators. @internal */
 export interface PlainTasksOptions {

@@ -18,7 +18,7 @@ import { copyOf, notedReturns, returnsOf } from '../delivery/redelivery.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
 import type { TaskPool } from '../pool/task-pool.ts'
 import { keyOf, type PlainTask } from './plain-task.ts'
-import type { TaskApp } from './task-app.ts'
+import type { TaskApp } from './app/task-app.ts'
 
 /** @internal */
 export interface QuarantineOptions {

@@ -27,7 +27,7 @@ import { failureOf } from './handler-outcome.ts'
 import type { TaskOutcome } from './metrics.ts'
 import { mayNeedNewerWorker, waitForNewerWorker } from './newer-worker.ts'
 import type { PlainTask } from './plain-task.ts'
-import { hideFailure } from './sensitive-steps.ts'
+import { hideFailure } from './settling/sensitive-steps.ts'
 import {
   endedTask,
   failed,
@@ -36,8 +36,8 @@ import {
   stepsOfReplaced,
   type Settlement,
   type TaskEnd,
-} from './settlement.ts'
-import { StepRunner, type StepDeps } from './step-runner.ts'
+} from './settling/settlement.ts'
+import { StepRunner, type StepDeps } from './settling/step-runner.ts'
 
 export interface TaskRunDeps extends StepDeps {
   readonly events: TaskEvents

@@ -5,11 +5,11 @@ import { NotRegistered, wordsOf } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import { activeTracer, startChildTracing } from '@celeriac/runtime'
 import { startWatchdog } from '@celeriac/runtime/threads'
-import { containHandlerErrors, type RunningHandler } from '../plain/current-task.ts'
+import { containHandlerErrors, type RunningHandler } from '../plain/app/current-task.ts'
 import { failureOf, runHandler, type HandlerOutcome } from '../plain/handler-outcome.ts'
-import { loadTaskApp } from '../plain/load-task-app.ts'
-import type { TaskApp } from '../plain/task-app.ts'
-import type { TaskLogger } from '../plain/task-context.ts'
+import { loadTaskApp } from '../plain/app/load-task-app.ts'
+import type { TaskApp } from '../plain/app/task-app.ts'
+import type { TaskLogger } from '../plain/app/task-context.ts'
 import {
   decodeFrame,
   encodeFrame,

@@ -10,7 +10,7 @@ import {
 import type { TraceContext } from '@celeriac/core'
 import type { StepReply, StepRequest } from '../../durable/step-protocol.ts'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
-import type { TaskRequest } from '../plain/task-context.ts'
+import type { TaskRequest } from '../plain/app/task-context.ts'
 
 export type ToChild =
   /** First: the modules with the tasks. */

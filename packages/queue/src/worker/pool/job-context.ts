@@ -9,7 +9,7 @@ import {
   type TaskContext,
   type TaskRequest,
   type RetryOptions,
-} from '../plain/task-context.ts'
+} from '../plain/app/task-context.ts'
 import type { JobSignal } from './job-signal.ts'
 import type { JobHost, KillReason } from './task-pool.ts'
 

@@ -2,8 +2,8 @@ import type { ResultTuple, SignatureDict, SignatureOptions, TaskValue } from '@c
 import type { TraceContext } from '@celeriac/core'
 import type { StepReply, StepRequest } from '../../durable/step-protocol.ts'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
-import type { RegisteredTask } from '../plain/registered-task.ts'
-import type { TaskLogger, TaskRequest } from '../plain/task-context.ts'
+import type { RegisteredTask } from '../plain/app/registered-task.ts'
+import type { TaskLogger, TaskRequest } from '../plain/app/task-context.ts'
 
 /** What a handler asks of the worker while it runs. */
 export interface JobHost {

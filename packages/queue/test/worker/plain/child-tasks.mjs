@@ -5,7 +5,7 @@ import { threadId } from 'node:worker_threads'
 import { createMessageCodec } from '@celeriac/celery'
 import { signature } from '../../../dist/canvas/signature.js'
 import { backendFromUrl } from '../../../dist/result/backend-from-url.js'
-import { outgoingCall } from '../../../dist/worker/plain/outgoing-call.js'
+import { outgoingCall } from '../../../dist/worker/plain/settling/outgoing-call.js'
 
 /** Files and names are given as text. */
 const textOf = (value) => {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { TaskCall } from '@celeriac/celery'
-import { derivedIds } from '../../../src/worker/plain/step-runner.ts'
-import { HeldTasks } from '../../../src/worker/plain/held-tasks.ts'
+import { derivedIds } from '../../../src/worker/plain/settling/step-runner.ts'
+import { HeldTasks } from '../../../src/worker/plain/waiting/held-tasks.ts'
 import { keyOf } from '../../../src/worker/plain/plain-task.ts'
-import type { TaskOptions } from '../../../src/worker/plain/registered-task.ts'
+import type { TaskOptions } from '../../../src/worker/plain/app/registered-task.ts'
 import { aTaskCall, aTaskRoute, delivered } from '../../../../celery/test/call/a-task-call.ts'
 
 function setup(options: TaskOptions = {}) {

@@ -1,6 +1,6 @@
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { Autoscaler } from '../../../src/worker/plain/autoscaler.ts'
+import { Autoscaler } from '../../../src/worker/plain/waiting/autoscaler.ts'
 import { gate, plainSetup } from './plain-setup.ts'
 
 async function setup() {

@@ -16,11 +16,11 @@ import {
   type TaskValue,
   type TaskWorker,
 } from '@celeriac/tasks'
-import { outgoingCall } from '../../../src/worker/plain/outgoing-call.ts'
+import { outgoingCall } from '../../../src/worker/plain/settling/outgoing-call.ts'
 import type { PlainTasksOptions } from '../../../src/worker/plain/plain-tasks-options.ts'
-import type { RegisteredTask, TaskOptions } from '../../../src/worker/plain/registered-task.ts'
-import type { TaskApp } from '../../../src/worker/plain/task-app.ts'
-import { dictOf, type SignatureLike } from '../../../src/worker/plain/task-context.ts'
+import type { RegisteredTask, TaskOptions } from '../../../src/worker/plain/app/registered-task.ts'
+import type { TaskApp } from '../../../src/worker/plain/app/task-app.ts'
+import { dictOf, type SignatureLike } from '../../../src/worker/plain/app/task-context.ts'
 
 /** Where plain tasks are run in a test: brokers on one server, backends that share their results. */
 export interface Surroundings {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { PostponedTasks } from '../../../src/worker/plain/postponed-tasks.ts'
+import { PostponedTasks } from '../../../src/worker/plain/waiting/postponed-tasks.ts'
 
 test('postponed tasks are shown until they are due, or found not to be at the broker', () => {
   const postponed = new PostponedTasks()

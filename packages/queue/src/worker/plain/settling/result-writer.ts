@@ -1,6 +1,6 @@
-import { storeWithCopies } from '../../result/own-results.ts'
-import type { ResultBackend, StoredResult } from '../../result/result-backend.ts'
-import { Abandoned, type Patience } from '../delivery/patience.ts'
+import { storeWithCopies } from '../../../result/own-results.ts'
+import type { ResultBackend, StoredResult } from '../../../result/result-backend.ts'
+import { Abandoned, type Patience } from '../../delivery/patience.ts'
 
 interface Entry {
   readonly result: StoredResult

@@ -1,5 +1,5 @@
 import { AppError, type Instant } from '@celeriac/core'
-import type { RegisteredTask } from './registered-task.ts'
+import type { RegisteredTask } from '../app/registered-task.ts'
 
 const unitPatterns = [
   [/^(?:s|secs?|seconds?)$/, 1],

@@ -14,7 +14,7 @@ import {
   type TaskValue,
 } from '@celeriac/celery'
 import type { RegisteredTask, TaskRegistry } from './registered-task.ts'
-import { StepRunner, type StepDeps } from './step-runner.ts'
+import { StepRunner, type StepDeps } from '../settling/step-runner.ts'
 import type { TaskContext } from './task-context.ts'
 
 type Run = RegisteredTask['run']

@@ -1,9 +1,9 @@
 import { callHeader, parseStamp, readStamp, type TaskCall } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
-import { StoredCall } from '../../limits/stored-call.ts'
-import { Reservations } from '../delivery/reservations.ts'
-import { attemptOf, PlainTask } from './plain-task.ts'
-import type { RegisteredTask } from './registered-task.ts'
+import { StoredCall } from '../../../limits/stored-call.ts'
+import { Reservations } from '../../delivery/reservations.ts'
+import { attemptOf, PlainTask } from '../plain-task.ts'
+import type { RegisteredTask } from '../app/registered-task.ts'
 
 const rememberedEnds = 1_024
 

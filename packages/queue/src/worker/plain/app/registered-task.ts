@@ -1,6 +1,6 @@
 import type { TaskObject, TaskValue } from '@celeriac/celery'
-import type { HistoryOptions } from '../../history/history-options.ts'
-import type { TaskSchedule } from '../../schedules/task-schedule.ts'
+import type { HistoryOptions } from '../../../history/history-options.ts'
+import type { TaskSchedule } from '../../../schedules/task-schedule.ts'
 import type { TaskContext } from './task-context.ts'
 
 /** Where handlers run. `inline`: in the worker's own event loop; the others can be killed. */

@@ -8,7 +8,7 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
-import type { Sendable } from '../../app/sendable.ts'
+import type { Sendable } from '../../../app/sendable.ts'
 
 /** What a handler can know of its call: the message, and how it came. */
 export interface TaskRequest extends TaskCall {

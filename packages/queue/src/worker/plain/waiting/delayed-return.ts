@@ -2,11 +2,11 @@ import { delayedRoute } from '@celeriac/broker'
 import { returnsHeader } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
 import { backoffMs } from '@celeriac/runtime'
-import type { Destinations } from '../../destinations.ts'
-import { copyOf, rejectionBackoff } from '../delivery/redelivery.ts'
-import type { DeliveryReport } from '../delivery/result-publisher.ts'
-import type { WorkerNode } from '../node/worker-node.ts'
-import type { PlainTask } from './plain-task.ts'
+import type { Destinations } from '../../../destinations.ts'
+import { copyOf, rejectionBackoff } from '../../delivery/redelivery.ts'
+import type { DeliveryReport } from '../../delivery/result-publisher.ts'
+import type { WorkerNode } from '../../node/worker-node.ts'
+import type { PlainTask } from '../plain-task.ts'
 
 /** Shorter waits usually come from clock skew, and are not worth a trip through the broker. */
 const shortestDelayMs = 100

@@ -9,7 +9,7 @@ import {
   type TaskValue,
 } from '@celeriac/celery'
 import { AppError, type Instant } from '@celeriac/core'
-import { chooseRelay, type CallMessage } from '../../destinations.ts'
+import { chooseRelay, type CallMessage } from '../../../destinations.ts'
 
 export interface OutgoingCallOptions {
   readonly codec: MessageCodec

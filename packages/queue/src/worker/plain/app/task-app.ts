@@ -1,9 +1,9 @@
 import type { MessageCodec, PublishStep, TaskObject } from '@celeriac/celery'
 import type { Declaration, Instant, JsonValue, OutgoingMessage, QueueSpec } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import type { HistorySettings } from '../../history/history-options.ts'
-import type { AppLimits } from '../../limits/app-limits.ts'
-import type { ResultBackend, RevocationScope } from '../../result/result-backend.ts'
+import type { HistorySettings } from '../../../history/history-options.ts'
+import type { AppLimits } from '../../../limits/app-limits.ts'
+import type { ResultBackend, RevocationScope } from '../../../result/result-backend.ts'
 import type { TaskRegistry } from './registered-task.ts'
 
 /** A remote control command of the user's own; its answer is sent as it is. */

@@ -1,13 +1,13 @@
 import type { TaskCall } from '@celeriac/celery'
 import type { ConsumeOptions, Delivery, QueueSpec } from '@celeriac/core'
-import type { Limiter } from '../../limits/limiter.ts'
-import { isSharedBackend } from '../../result/revocation-records.ts'
-import type { Room } from '../delivery/paced-consumer.ts'
-import { PrefetchRenewal } from '../delivery/prefetch-renewal.ts'
-import { SlotConsumer } from '../delivery/slot-consumer.ts'
-import type { WorkerNode } from '../node/worker-node.ts'
-import type { PlainTask } from './plain-task.ts'
-import type { PlainTasksOptions } from './plain-tasks-options.ts'
+import type { Limiter } from '../../../limits/limiter.ts'
+import { isSharedBackend } from '../../../result/revocation-records.ts'
+import type { Room } from '../../delivery/paced-consumer.ts'
+import { PrefetchRenewal } from '../../delivery/prefetch-renewal.ts'
+import { SlotConsumer } from '../../delivery/slot-consumer.ts'
+import type { WorkerNode } from '../../node/worker-node.ts'
+import type { PlainTask } from '../plain-task.ts'
+import type { PlainTasksOptions } from '../plain-tasks-options.ts'
 
 /** Shares a worker's slots between its queues, which may be paused or have a concurrency of their own, and its limiter. */
 export abstract class QueueSlots<

@@ -7,8 +7,8 @@ import {
   type TaskCall,
 } from '@celeriac/celery'
 import type { AppError, Delivery } from '@celeriac/core'
-import { stampReceived } from '../../identity/stamp-calls.ts'
-import { failureOf } from './handler-outcome.ts'
+import { stampReceived } from '../../../identity/stamp-calls.ts'
+import { failureOf } from '../handler-outcome.ts'
 import { StepRunner, type StepDeps } from './step-runner.ts'
 
 /** Fails a call whose message is about to be parked, so that its caller and its chord stop waiting. Never rejects. */
