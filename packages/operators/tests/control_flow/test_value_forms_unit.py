@@ -13,7 +13,7 @@ import pytest
 
 from celeriac import DagError
 from celeriac.manifests import params, registry
-from celeriac.sdk.arguments import ArgumentWriter, write_parameters
+from celeriac.sdk.inputs.arguments import ArgumentWriter, write_parameters
 from celeriac.values.forms import decode, encode
 from celeriac.values.messages import restore_task
 

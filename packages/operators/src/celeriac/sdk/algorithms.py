@@ -15,7 +15,7 @@ from ..runtime.text_files import read_text_file
 from .errors import DagError, Json
 from .expressions import to_json
 from .graph import Node, Port, Step, building, is_dataset
-from .sql_variables import fill_variables
+from .inputs.sql_variables import fill_variables
 
 
 class Algorithm:

@@ -12,7 +12,6 @@ from typing import IO, TYPE_CHECKING, Any
 
 from . import frames
 from .approvals import Approval, list_approvals
-from .arguments import write_parameters
 from .dags import Events, write_events
 from .display import notify
 from .documents import read_document
@@ -20,6 +19,7 @@ from .errors import CeleriacError, Json
 from .estimators import export_estimator
 from .expressions import omit_none, to_json
 from .frames import Dataset
+from .inputs.arguments import write_parameters
 from .models import Model
 from .periods import PeriodMethods
 from .runs import Run
@@ -245,7 +245,7 @@ class Client(PeriodMethods):
 
         `dag` is a part of the DAG's name. An operator's parameter has a column only if it differs between the runs.
         """
-        from .experiments import read_experiments
+        from .results.experiments import read_experiments
 
         return read_experiments(self._transport, limit, dag_search=dag, tag=tag, state=state)
 

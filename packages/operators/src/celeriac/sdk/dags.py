@@ -22,7 +22,7 @@ from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
 from .frames import Dataset
 from .graph import Duration, Graph, Node, building
-from .keywords import refuse_unknown
+from .inputs.keywords import refuse_unknown
 from .projects import PROJECT_FILE, Project, find_project
 
 if TYPE_CHECKING:

@@ -12,11 +12,11 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, Self, TypedDict, TypeVar, Unpack
 
-from .arguments import ArgumentWriter
 from .errors import DagError, Json
 from .expressions import Expression, omit_none, to_json
 from .frames import Dataset
-from .keywords import refuse_unknown
+from .inputs.arguments import ArgumentWriter
+from .inputs.keywords import refuse_unknown
 
 if TYPE_CHECKING:
     from .capture.bundle import Bundle

@@ -11,7 +11,7 @@ from ..steps.models import from_object
 from . import frames
 from .display import Card, Displayed, notify
 from .errors import ApiError, CeleriacError, Json, require_pickle_consent
-from .labels import Labels, send_labels
+from .results.labels import Labels, send_labels
 from .transport import Transport, route
 
 if TYPE_CHECKING:
@@ -126,7 +126,7 @@ class Model(Displayed):
 
     def load(self, *, allow_pickle: bool = False) -> Any:
         """The fitted object of this version. Loading runs its author's code on your machine, so it needs consent."""
-        from .loaded_models import ModelCopy
+        from .results.loaded_models import ModelCopy
 
         require_pickle_consent(f"the model {self.name}", allow_pickle)
         path = route("models", self.name, "versions", self.version, "download")

@@ -16,11 +16,11 @@ from ..connections import Connection, is_connection_name
 from ..runtime.signatures import read_signature
 from ..steps.step_context import StepContext
 from . import hints
-from .arguments import ArgumentWriter
 from .errors import DagError, Json
 from .expressions import item, to_json
 from .frames import Dataset
 from .graph import Graph, Node, Port, Settings, Step, building, check_settings, refuse_order
+from .inputs.arguments import ArgumentWriter
 
 P = ParamSpec("P")
 R = TypeVar("R")

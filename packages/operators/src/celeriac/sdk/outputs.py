@@ -65,7 +65,7 @@ class Output(Displayed):
         name = self._view["operator_id"]
         require_pickle_consent(f"this output of {name}", allow_pickle)
         if self.type == "Model":
-            from .loaded_models import ModelCopy
+            from .results.loaded_models import ModelCopy
 
             url = f"{self._path}/download?format=file"
             return ModelCopy().load_output(lambda file: self._transport.download(url, file), self.sidecar)

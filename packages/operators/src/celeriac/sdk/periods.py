@@ -6,10 +6,10 @@ import datetime
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from .arguments import write_parameters
 from .display import notify
 from .errors import CeleriacError, Json
 from .expressions import omit_none, to_json
+from .inputs.arguments import write_parameters
 from .runs import Run
 from .transport import Transport, route
 

@@ -11,9 +11,9 @@ from zoneinfo import ZoneInfo
 
 from ...errors import did_you_mean
 from ...manifests import params
-from ..arguments import write_parameters
 from ..errors import CeleriacError, Json
 from ..expressions import SHIFT_SECONDS
+from ..inputs.arguments import write_parameters
 from .references import Filler
 
 RUN_ID = "test"

@@ -19,8 +19,8 @@ from ...values.forms import decode, encode
 from ..errors import CeleriacError, Json
 from ..frames import Dataset
 from ..graph import Node, Port
-from ..loaded_models import find_copy
 from ..outputs import Output
+from ..results.loaded_models import find_copy
 from .local_run import StoredAnswers
 from .run_values import RUN_ID
 from .workspace import Workspace

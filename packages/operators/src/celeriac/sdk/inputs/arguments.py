@@ -11,14 +11,14 @@ from pathlib import PurePath
 from types import GenericAlias
 from typing import Any, get_args, get_origin
 
-from ..values import MOST_LEVELS
-from ..values.forms import LARGEST_INTEGER, Form, encode, find_zone_name, restore_json, select_python_types
-from ..values.records import holds_class, is_enum, is_record, read_field_hints, unpack_record
-from .display import notify
-from .errors import DagError, Json
-from .expressions import Expression, Item, to_json
-from .frames import Dataset
-from .hints import list_choices
+from ...values import MOST_LEVELS
+from ...values.forms import LARGEST_INTEGER, Form, encode, find_zone_name, restore_json, select_python_types
+from ...values.records import holds_class, is_enum, is_record, read_field_hints, unpack_record
+from ..display import notify
+from ..errors import DagError, Json
+from ..expressions import Expression, Item, to_json
+from ..frames import Dataset
+from ..hints import list_choices
 
 
 class ArgumentWriter:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 import re
 
-from .errors import DagError
-from .projects import compiled_script, find_project
+from ..errors import DagError
+from ..projects import compiled_script, find_project
 
 _REFERENCE = re.compile(r"(\$?)\$\{\{\s*((?:vars?|variables?)\.[^{}]*)\}\}")
 _TOKEN = re.compile(r"""'[^']*'?|"[^"]*"?|`[^`]*`?|--[^\n]*|/\*.*?(?:\*/|\Z)|\$\{\{[^{}'"`\n]*\}\}|.""", re.S)

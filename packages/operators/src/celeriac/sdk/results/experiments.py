@@ -7,8 +7,8 @@ from typing import Any
 
 import pandas as pd
 
-from .errors import Json
-from .transport import Transport
+from ..errors import Json
+from ..transport import Transport
 
 _PAGE_SIZE = 1_000
 _FIELDS = ["dag_name", "dag_version", "commit", "state", "created_at", "finished_at", "submitted_by", "note"]

@@ -8,10 +8,10 @@ import os
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, TypeAlias
 
-from . import frames
-from .display import notify
-from .errors import CeleriacError, Json
-from .transport import Transport, route
+from .. import frames
+from ..display import notify
+from ..errors import CeleriacError, Json
+from ..transport import Transport, route
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -11,18 +11,18 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import IO, Any
 
-from ..artifacts.models import ModelArtifact
-from ..artifacts.tables import SIDECAR_FILE
-from ..artifacts.transforms import parse, write_transform
-from ..errors import OperatorError
-from ..imported.archives import unpack
-from ..imported.formats import read_model
-from ..imported.objects.archive import read_archive
-from ..imported.objects.host import Host
-from ..steps.libraries import list_missing
-from ..storage import commit, storage, strict_json, uris
-from .display import notify
-from .errors import CeleriacError, Json
+from ...artifacts.models import ModelArtifact
+from ...artifacts.tables import SIDECAR_FILE
+from ...artifacts.transforms import parse, write_transform
+from ...errors import OperatorError
+from ...imported.archives import unpack
+from ...imported.formats import read_model
+from ...imported.objects.archive import read_archive
+from ...imported.objects.host import Host
+from ...steps.libraries import list_missing
+from ...storage import commit, storage, strict_json, uris
+from ..display import notify
+from ..errors import CeleriacError, Json
 
 Download = Callable[[IO[bytes]], None]
 

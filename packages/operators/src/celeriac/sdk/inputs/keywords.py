@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from .errors import DagError
+from ..errors import DagError
 
 _COUNTERPARTS = {
     "dag_id": "name",

@@ -1,0 +1,1 @@
+"""The results of runs and models: experiments, stored model objects and true labels."""
