@@ -1,14 +1,17 @@
 // `npm test`: installs the packages, starts private servers, runs the tests and says how many passed. Its options are in
 // test/plan.mjs; `--help` prints them.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, delimiter, join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 import { findMissing, findProgram } from './requirements.mjs'
 import { isGiven, openServers, serverNames } from './services.mjs'
 import { requireOperatorSystem } from './system.mjs'
+import { reviewCosts } from './test/budget.mjs'
 import { readMachineSeconds, startMeter, takeChildSeconds } from './test/cpu-time.mjs'
 import { environmentOf, seedOf } from './test/environment.mjs'
+import { repeatingVersions } from './test/other-node.mjs'
 import { planOf } from './test/plan.mjs'
 import { runChecks } from './test/run-checks.mjs'
 import { runVitest } from './test/run-vitest.mjs'
@@ -17,7 +20,7 @@ import { adviseOn, rankFiles, summarize } from './test/summary.mjs'
 import { ensureTools, optionalPrograms } from './test/tools.mjs'
 
 requireOperatorSystem('npm test')
-const { files, without, isStrict, isLarge, withChecks, minutes, next, tier } = await planOf(
+const { files, without, isStrict, isLarge, withChecks, shouldRecord, minutes, next, tier } = await planOf(
   process.argv.slice(2),
 )
 const parts = [...new Set(files.map(({ part }) => part))]
@@ -44,8 +47,9 @@ if (lacking.length > 0)
   console.log([`Leaving out the tests that need ${lacking.join(', ')}.`, ...adviseOn(lacking), ''].join('\n'))
 
 mkdirSync(join(root, '.cache'), { recursive: true })
-const reports = mkdtempSync(join(root, '.cache', 'reports-'))
-process.on('exit', () => rmSync(reports, { recursive: true, force: true }))
+// Test files share costly set-up through this folder. Inside the checkout, an installation would find our node_modules.
+const runFolder = mkdtempSync(join(tmpdir(), 'celeriac-run-'))
+process.on('exit', () => rmSync(runFolder, { recursive: true, force: true }))
 ensurePackages()
 build()
 takeChildSeconds() // Installing and building belong to no part.
@@ -77,6 +81,7 @@ const env = {
   ...tools.env,
   CELERIAC_PYTHON: python.python,
   TEST_MISSING: missing.join(','),
+  TEST_RUN_FOLDER: runFolder,
   TEST_SEED: seed,
   ...(isLarge ? { LARGE_MB: '1024' } : {}),
 }
@@ -97,8 +102,13 @@ await vitest(inParts('journey', 'slow'))
 // Beside other work, one-second heartbeats would fail and add faults that these tests did not plan.
 await vitest(inParts('chaos'))
 const spark = pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
-const onOtherNode = inParts('other-node').map(({ path }) => classify(path))
-for (const node of tools.otherNodes) if (node !== standIn) await vitest(onOtherNode, node)
+for (const node of tools.otherNodes.filter((each) => each !== standIn)) {
+  const repeated = inParts('other-node').filter((file) => repeatingVersions[file.tier].includes(node.version))
+  await vitest(
+    repeated.map(({ path }) => classify(path)),
+    node,
+  )
+}
 await spark
 await template?.drop()
 const leftovers = await testRun.close()
@@ -112,6 +122,7 @@ writeFileSync(join(root, '.cache', 'test-costs.tsv'), costs.join(''))
 const { text, hasPassed } = summarize(steps, {
   isStrict,
   next,
+  budget: reviewCosts(root, steps, { shouldRecord }),
   leftovers: hadAllServers ? leftovers : [],
   total: { seconds: process.uptime(), cpuSeconds: takeMachineSeconds() },
 })
@@ -122,7 +133,7 @@ async function vitest(chosen, node) {
   if (chosen.length === 0) return
   const projects = [...new Set(chosen.map(({ part }) => part))]
   const name = `${projects.join(', ')}${node === undefined ? '' : ` on Node.js ${node.version}`}`
-  const report = join(reports, `${name.replace(/,? /g, '-')}.json`)
+  const report = join(runFolder, `${name.replace(/,? /g, '-')}.json`)
   // What a test starts as `node` is that version too.
   const PATH = node === undefined ? env.PATH : `${dirname(node.program)}${delimiter}${env.PATH}`
   // Extra certificates double the time that Node.js needs to start, and only these parts install npm packages.
@@ -135,7 +146,7 @@ async function vitest(chosen, node) {
 
 async function pytest(name, interpreter, processes) {
   if (!has(name)) return
-  const report = join(reports, `${name}.xml`)
+  const report = join(runFolder, `${name}.xml`)
   const options = { python: interpreter, processes, files: inParts(name), seed, report }
   await run(name, () => runPytest({ ...options, env: { ...env, ...python.env } }))
 }

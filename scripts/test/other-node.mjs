@@ -6,9 +6,11 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { root } from '../install.mjs'
 
-/** CI has the oldest supported version and a current one. The full tier adds the newest. */
-const ciVersions = ['20.19.0', '24.24.0']
-const versionsByTier = { ci: ciVersions, full: [...ciVersions, '26.15.1'] }
+const [oldest, current, newest] = ['20.19.0', '24.24.0', '26.15.1']
+const versionsByTier = { ci: [oldest, current], full: [oldest, current, newest] }
+
+/** The versions that repeat each tier's tests. A fault that neither end of the range shows is unlikely in between. */
+export const repeatingVersions = { ci: [oldest, current], full: [oldest, newest] }
 
 /**
  * @typedef {{ version: string, program: string, isNear: boolean }} OtherNode

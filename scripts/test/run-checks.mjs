@@ -13,6 +13,9 @@ const checks = [
   ['docs', '--', '--build'],
 ]
 
+const toCommand = (script) => `npm run ${script.join(' ')}`
+export const checkNames = checks.map(toCommand)
+
 /**
  * Runs one check after the other. A failure is printed at once, and the remaining checks still run.
  *
@@ -22,7 +25,7 @@ export async function runChecks({ scripts = checks, cwd = root, log = console.lo
   const failures = []
   const costs = {}
   for (const script of scripts) {
-    const name = `npm run ${script.join(' ')}`
+    const name = toCommand(script)
     const child = spawn('nice', ['-n', '10', 'npm', 'run', '--silent', ...script], {
       cwd,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -36,5 +39,14 @@ export async function runChecks({ scripts = checks, cwd = root, log = console.lo
     if (status !== 0) failures.push({ name, message: output.trim().split('\n').slice(-30).join('\n') })
   }
   const cpuSeconds = Object.values(costs).reduce((sum, seconds) => sum + seconds, 0)
-  return { passed: scripts.length - failures.length, failures, skipped: [], leftOut: [], costs, cpuSeconds }
+  const incomplete = failures.map(({ name }) => name)
+  return {
+    passed: scripts.length - failures.length,
+    failures,
+    skipped: [],
+    leftOut: [],
+    costs,
+    incomplete,
+    cpuSeconds,
+  }
 }

@@ -22,13 +22,13 @@ export async function runPytest({ python, processes, files, seed, report, env })
 
 /** A test that is skipped with the reason `needs NAME` counts as left out. */
 export function readJunit(xml) {
-  const outcome = { passed: 0, failures: [], skipped: [], leftOut: [], costs: {} }
+  const outcome = { passed: 0, failures: [], skipped: [], leftOut: [], costs: {}, incomplete: [] }
   const parser = sax.parser(true)
   let name, file, hasPassed, message, text
   parser.ontext = (more) => (text += more)
   parser.onopentag = ({ name: tag, attributes }) => {
     if (tag === 'testcase')
-      [name, hasPassed] = [[attributes.classname, attributes.name].map(String).join(' > '), true]
+      [name, hasPassed, file] = [[attributes.classname, attributes.name].map(String).join(' > '), true, null]
     if (tag === 'property' && attributes.name === 'file') file = attributes.value
     if (tag === 'property' && attributes.name === 'cpu_seconds')
       outcome.costs[file] = (outcome.costs[file] ?? 0) + Number(attributes.value)
@@ -37,6 +37,7 @@ export function readJunit(xml) {
   }
   parser.onclosetag = (tag) => {
     if (tag === 'testcase' && hasPassed) outcome.passed++
+    else if (tag === 'testcase' && file !== null) outcome.incomplete.push(file)
     if (!['failure', 'error', 'skipped'].includes(tag)) return
     hasPassed = false
     // The reason for skipping a whole file is only in the text.

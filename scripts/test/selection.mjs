@@ -15,7 +15,7 @@ const tierSuffixes = {
   default: /(\.(test|smoke)\.ts|_unit\.py)$/,
 }
 
-/** Files that run together. The first match counts. `shards` keeps each shard within a nightly job's hour on two cores. */
+/** Files that run together. The first match counts. */
 export const parts = {
   unit: { files: /\.test\.ts$/, what: 'pure code, no servers' },
   smoke: { files: /\.smoke\.ts$/, what: 'the main job, from an upload to a prediction' },
@@ -25,25 +25,26 @@ export const parts = {
   python: { files: /^packages\/operators\/tests\/(.+\/)?test_\w+\.py$/, what: 'the Python package' },
   chaos: {
     files: /\.(chaos|outage)\.ts$|^test\/(chaos|outage)\/.*\.slow\.ts$/,
-    shards: 2,
     what: 'processes, servers and connections that break',
   },
-  compute: { files: /^test\/compute\/.*\.(journey|slow)\.ts$/, shards: 2, what: 'Ray and Spark clusters' },
+  compute: { files: /^test\/compute\/.*\.(journey|slow)\.ts$/, what: 'Ray and Spark clusters' },
   journey: { files: /\.journey\.ts$/, what: 'browsers, object storage, installations, faults' },
-  slow: { files: /\.slow\.ts$/, shards: 6, what: 'images, upgrades, fuzzing, large inputs' },
+  slow: { files: /\.slow\.ts$/, what: 'images, upgrades, fuzzing, large inputs' },
   spark: { files: /\/tests_spark\/test_\w+\.py$/, what: 'the operators that run on Spark' },
-  'other-node': { what: 'unit and integration tests on other versions of Node.js', shards: 2 },
+  'other-node': { what: 'unit and integration tests on other versions of Node.js' },
 }
 
-/** @type {Record<string, { part: string, index: number, count: number }>} */
-export const shards = Object.fromEntries(
-  Object.entries(parts).flatMap(([part, { shards: count = 1 }]) =>
-    Array.from({ length: count }, (_, index) => [
-      count === 1 ? part : `${part}-${index + 1}`,
-      { part, index, count },
-    ]),
-  ),
-)
+/**
+ * The tests that CI does not run, by area. A file belongs to the first shard that matches its part or its path, so a new
+ * file moves no other.
+ */
+export const shards = {
+  versions: /^other-node$|^test\/(install|upgrade|deploy)\//,
+  compute: /^(compute|spark|python)$|^packages\/executors\//,
+  console: /^test\/e2e\/console\//,
+  faults: /^chaos$|^packages\/queue\/|^test\/(durable|model-check|postgres|schedules|simulation)\//,
+  platform: /./,
+}
 
 /** @returns {TestFile | null} null if the file is no test */
 export function classify(path) {
@@ -52,21 +53,26 @@ export function classify(path) {
   return part === undefined ? null : { path, part, tier }
 }
 
-/** @returns {TestFile[]} sorted by path. A file that is repeated on other versions of Node.js is listed twice. */
+/** @returns {TestFile[]} sorted by path. A file that is repeated on other versions of Node.js is listed again. */
 export function findTests(root) {
   const tests = listFiles(root, ['packages', 'apps', 'examples', 'test'])
     .toSorted()
     .flatMap((path) => classify(path) ?? [])
   const repeat = (pattern, tier) =>
     tests.filter(({ path }) => pattern.test(path)).map(({ path }) => ({ path, part: 'other-node', tier }))
-  // The first of these covers the heartbeat thread, which depends on Node.js's sockets.
-  return [...tests, ...repeat(/\/task-faults\.e2e\.ts$/, 'ci'), ...repeat(/\.(i?test|smoke)\.ts$/, 'full')]
+  // task-faults covers the heartbeat thread, which depends on Node.js's sockets.
+  return [
+    ...tests,
+    ...repeat(/\/task-faults\.e2e\.ts$/, 'ci'),
+    ...repeat(/\.(i?test|smoke)\.ts$|\/task-faults\.e2e\.ts$/, 'full'),
+  ]
 }
 
-/** Deals a part's files out in turn, so that each shard gets its share of a heavy folder. */
+/** @param {readonly TestFile[]} tests @param {string} name @returns {TestFile[]} */
 export function selectShard(tests, name) {
-  const { part, index, count } = shards[name]
-  return tests.filter((file) => file.part === part).filter((_, position) => position % count === index)
+  const findShard = ({ part, path }) =>
+    Object.keys(shards).find((each) => shards[each].test(part) || shards[each].test(path))
+  return tests.filter((file) => file.tier === 'full' && findShard(file) === name)
 }
 
 function listFiles(root, folders) {

@@ -2,9 +2,9 @@
 import { installCommand } from '../requirements.mjs'
 
 /**
- * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[], costs?: Record<string, number>, cpuSeconds?: number }} Outcome
+ * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[], costs?: Record<string, number>, incomplete?: string[], cpuSeconds?: number }} Outcome
  *   `skipped` has the names of tests. `leftOut` has, for each test, the requirement that it lacked. `costs` has the
- *   CPU seconds of each file.
+ *   CPU seconds of each file, and `incomplete` the files in which not every test passed.
  */
 
 /** @param {Outcome | null} outcome null if the program wrote no report @returns {Outcome} */
@@ -24,11 +24,11 @@ export function adviseOn(missing) {
 
 /**
  * @param {readonly (Outcome & { name: string, seconds: number })[]} steps
- * @param {{ isStrict: boolean, leftovers: readonly string[], total?: { seconds: number, cpuSeconds: number }, next?: string }} run
- *   `isStrict`: a test that is left out has failed
+ * @param {{ isStrict: boolean, leftovers: readonly string[], total?: { seconds: number, cpuSeconds: number }, next?: string, budget?: readonly string[] }} run
+ *   `isStrict`: a test that is left out has failed. `budget` has lines that compare the costs with their table.
  * @returns {{ text: string, hasPassed: boolean }}
  */
-export function summarize(steps, { isStrict, leftovers, total, next }) {
+export function summarize(steps, { isStrict, leftovers, total, next, budget = [] }) {
   const leftOut = steps.flatMap((step) => step.leftOut)
   const missing = [...new Set(leftOut)].toSorted()
   const failures = steps.flatMap((step) => [
@@ -44,6 +44,7 @@ export function summarize(steps, { isStrict, leftovers, total, next }) {
     ...failures.map((failure) => `FAILED ${failure}`),
     '',
     ...listCostliestFiles(steps),
+    ...budget,
     '  time   CPU s',
     ...steps.map((step) => formatRow(step, `${step.name}: ${step.passed} tests`)),
     ...(total ? [formatRow(total, 'in all, with the servers and other work on this machine')] : []),

@@ -38,14 +38,17 @@ test('vitest reports as left out only the tests that a missing program stopped',
   writeFileSync(join(cwd, 'vitest.config.mjs'), `export default ${JSON.stringify(config)}`)
   writeFileSync(join(cwd, 'a.test.mjs'), sample)
   writeFileSync(join(cwd, 'b.test.mjs'), 'throw new Error("does not load")')
+  writeFileSync(join(cwd, 'c.test.mjs'), 'test("passes", () => {})')
+  writeFileSync(join(cwd, 'd.test.mjs'), sample.split('test.skip')[0])
   const env = { ...process.env, TEST_MISSING: 'RabbitMQ,Redis', CELERIAC_TEST_REPORT: join(cwd, 'report') }
   spawnSync(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), 'run'], { cwd, env })
-  const { failures, costs, ...rest } = JSON.parse(readFileSync(env.CELERIAC_TEST_REPORT, 'utf8'))
-  expect(rest).toEqual({
-    passed: 2,
-    leftOut: ['Redis', 'RabbitMQ', 'RabbitMQ'],
+  const { failures, costs, incomplete, ...rest } = JSON.parse(readFileSync(env.CELERIAC_TEST_REPORT, 'utf8'))
+  expect({ ...rest, leftOut: rest.leftOut.toSorted() }).toEqual({
+    passed: 4,
+    leftOut: ['RabbitMQ', 'RabbitMQ', 'Redis', 'Redis'],
     skipped: ['a.test.mjs > is skipped'],
   })
+  expect(incomplete.toSorted()).toEqual(['a.test.mjs', 'b.test.mjs', 'd.test.mjs'])
   expect(costs['a.test.mjs']).toBeGreaterThan(0)
   expect(new Set(failures.map(({ name }) => name))).toEqual(
     new Set(['a.test.mjs > a broken hook', 'a.test.mjs > a failure > stays one', 'b.test.mjs']),
@@ -57,7 +60,7 @@ test("pytest's report tells left-out tests from skipped and failed ones", () => 
     '<properties><property name="file" value="t.py"/><property name="cpu_seconds" value="1.5"/></properties>',
     '<skipped message="needs MariaDB"/>',
     '<skipped message="later"/>',
-    '<error message="a &lt; b"/>',
+    '<properties><property name="file" value="u.py"/></properties><error message="a &lt; b"/>',
     `<skipped message="collection skipped">('t.py', 0, 'Skipped: needs OpenMP')</skipped>`,
   ]
   const xml = cases.map((inner, index) => `<testcase classname="t" name="${index}">${inner}</testcase>`)
@@ -66,6 +69,7 @@ test("pytest's report tells left-out tests from skipped and failed ones", () => 
     leftOut: ['MariaDB', 'OpenMP'],
     skipped: ['t > 2'],
     costs: { 't.py': 1.5 },
+    incomplete: ['u.py'],
     failures: [{ name: 't > 3', message: 'a < b' }],
   })
 })

@@ -25,11 +25,17 @@ test.each([
   expect(classify(path).tier).toBe(tier)
 })
 
-test('every test of the full run is in exactly one shard', async () => {
+test('every test that CI does not run is in exactly one shard', async () => {
   const tests = findTests(root)
   const dealt = Object.keys(shards).flatMap((name) => selectShard(tests, name))
-  expect(dealt.map(describeFile).toSorted()).toEqual((await list('--all')).toSorted())
-  expect(await list('--all', '--shard', 'slow-2')).toEqual(selectShard(tests, 'slow-2').map(describeFile))
+  expect(dealt.map(describeFile).toSorted()).toEqual((await list('--slow')).toSorted())
+  expect(await list('--all', '--shard', 'faults')).toEqual(selectShard(tests, 'faults').map(describeFile))
+})
+
+test("a file's shard does not depend on the other files", () => {
+  const tests = findTests(root)
+  for (const name of Object.keys(shards))
+    expect(tests.flatMap((file) => selectShard([file], name))).toEqual(selectShard(tests, name))
 })
 
 test('CI runs every file that is not named as slow', async () => {
