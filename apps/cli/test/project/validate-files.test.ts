@@ -1,8 +1,8 @@
+import { spawnSync } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { installedAlgorithms } from '../../src/installed-algorithms.ts'
 import { runCli, stubServer } from '../cli-harness.ts'
 
 let directory: string
@@ -59,7 +59,14 @@ test('a faulty manifest is named, and the other algorithms are there', async () 
 
 test('a service starts with the algorithms that are whole', async () => {
   await writeFile(join(directory, 'algo_local_broken.json'), '{')
-  const catalog = await installedAlgorithms(directory)
-  expect(catalog.names()).toContain('algo_local_read_file')
-  expect(catalog.names()).not.toContain('algo_local_broken')
+  // A service logs straight to a file descriptor, which only another process can capture.
+  const module = new URL('../../dist/installed-algorithms.js', import.meta.url)
+  const program = `import { installedAlgorithms } from ${JSON.stringify(module)}
+    console.log((await installedAlgorithms(process.argv[1])).names().join('\\n'))`
+  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program, directory], {
+    encoding: 'utf8',
+  })
+  expect(stdout.split('\n')).toContain('algo_local_read_file')
+  expect(stdout.split('\n')).not.toContain('algo_local_broken')
+  expect(stdout + stderr).toMatch(/algo_local_broken\.json.*skipping an algorithm/)
 })
