@@ -12,7 +12,7 @@ pages:
         tests:
           - test/chaos/ledger.chaos.ts > with workers, schedulers and the broker broken, every run ends right and every operator takes effect once
           - test/simulation/test/seeds.itest.ts > a few dozen seeds violate nothing
-          - test/model-check/explore.test.ts > within the small bounds every property of hand-over and takeover holds
+          - test/model-check/explore.itest.ts > within the small bounds every property of hand-over and takeover holds
       - says: [Accepted work is stored]
         tests:
           - 'test/outage/outages.outage.ts > $name: refused with a time to come back, then all goes on'
@@ -954,13 +954,13 @@ elsewhere:
       - test/e2e/training/canonical.e2e.ts > 1,000 rows, one by one over HTTP, get the probabilities that scikit-learn gives them
   - says: [The golden numbers hold]
     tests:
-      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_standardized_logistic_regression
-      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_logistic_regression_on_raw_columns
-      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_gbdt
-      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_random_forest
-      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_wine_quality
-      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_iris_logistic_regression
-      - packages/operators/tests/learning/test_golden_numbers_unit.py > test_iris_k_means
+      - packages/operators/tests/learning/test_golden_numbers.py > test_standardized_logistic_regression
+      - packages/operators/tests/learning/test_golden_numbers.py > test_logistic_regression_on_raw_columns
+      - packages/operators/tests/learning/test_golden_numbers.py > test_gbdt
+      - packages/operators/tests/learning/test_golden_numbers.py > test_random_forest
+      - packages/operators/tests/learning/test_golden_numbers.py > test_wine_quality
+      - packages/operators/tests/learning/test_golden_numbers.py > test_iris_logistic_regression
+      - packages/operators/tests/learning/test_golden_numbers.py > test_iris_k_means
       - test/smoke/main-job.smoke.ts > the credit DAG runs verbatim on an upload, and its evaluation is that of scikit-learn
   - says: [The table of ways to start a run is true]
     tests:
@@ -1136,7 +1136,7 @@ elsewhere:
   - says: [Messages and data of earlier releases are still read]
     tests:
       - packages/contracts/test/messages/golden.test.ts > this version writes and reads every field that %s did
-      - packages/contracts/test/messages/unknown-fields.prop.test.ts > $name of $commit says the same with unknown fields at any depth
+      - packages/contracts/test/messages/unknown-fields.prop.itest.ts > $name of $commit says the same with unknown fields at any depth
       - packages/queue/test/limits/golden-calls.test.ts > a stored call waits for the lease under its key, and then runs
       - packages/store/test/migrate.itest.ts > the previous schema is migrated with its rows
       - packages/store/test/rules.itest.ts > the rules folder defines exactly the functions and triggers of a migrated database
@@ -1197,5 +1197,5 @@ elsewhere:
       - test/schedules/ledger.e2e.ts > after edits and repairs, each table is as if the runs had been in order, or a warning names the days
   - says: [Verdicts name planted faults and rarely flag sound results]
     tests:
-      - packages/core/test/verdict-rates.test.ts
+      - packages/core/test/verdict-rates.itest.ts
       - packages/operators/tests/evaluation/test_verdicts.py

@@ -1,11 +1,12 @@
 /** The main job as a user does it, with the built command. The tests of each platform build on each other. */
-import { creditDocument, dataSet } from '@celeriac/testkit'
+import { creditDocument } from '@celeriac/testkit'
 import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
+import { readCredit } from '../support/credit-data.ts'
 import { scikitLearn, tableOf } from '../support/credit-evaluation.ts'
 import { Platform } from '../support/platform.ts'
 import { runCommand } from '../support/processes.ts'
@@ -88,14 +89,16 @@ describe('on the embedded platform', () => {
   afterAll(() => platform?.destroy())
 
   test('the credit DAG runs verbatim on an upload, and its evaluation is that of scikit-learn', async () => {
+    const file = join(platform.scratchDir, 'credit.csv')
+    await writeFile(file, await readCredit(2_000))
     const rename = ['--rename', 'default.payment.next.month:next_month']
-    await celeriac(platform, 'datasets', 'add', dataSet('UCI_Credit_Card'), '--id', '40', ...rename)
+    await celeriac(platform, 'datasets', 'add', file, '--id', '40', ...rename)
     const { state, operators } = await runDocument(platform, creditDocument())
     expect(state, JSON.stringify(operators.map(({ error }) => error))).toBe('succeeded')
     const [split, evaluation] = ['algo_local_split_data', 'algo_local_model_2c_eval'].map((name) =>
       operators.find(({ algo_name }) => algo_name === name),
     )
-    expect([split.outputs['0'].rows, split.outputs['1'].rows]).toEqual([24_000, 6_000])
+    expect([split.outputs['0'].rows, split.outputs['1'].rows]).toEqual([1_600, 400])
     const expected = await scikitLearn(tableOf(split, '0'), tableOf(split, '1'), 'lr')
     for (const key of ['auc', 'ks', 'accuracy', 'log_loss'])
       expect(evaluation.metrics[key], key).toBeCloseTo(expected[key], 9)

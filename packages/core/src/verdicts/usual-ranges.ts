@@ -1,4 +1,4 @@
-/** The range of a table's figures on earlier days. `verdict-rates.test.ts` measures these thresholds. */
+/** The range of a table's figures on earlier days. `verdict-rates.itest.ts` measures these thresholds. */
 import type { VerdictCode } from '../errors/warning-codes.ts'
 
 export interface TableFigures {

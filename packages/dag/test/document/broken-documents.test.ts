@@ -90,7 +90,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unknown_bundle',
   // See apps/scheduler/test/runs/stored-secrets.itest.ts.
   'stored_secret',
-  // See apps/cli/test/project/step-files.test.ts.
+  // See apps/cli/test/project/step-files.itest.ts.
   'unpackable_file',
   'differs_in_run',
   'file_left_out',
