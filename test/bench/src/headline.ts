@@ -11,7 +11,7 @@ import { availableParallelism, cpus } from 'node:os'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
-import { format } from 'prettier'
+import { format } from 'oxfmt'
 import { parts, type Line, type Part } from './headline/parts.ts'
 import { renderTable, replaceTable, type Row } from './headline/table.ts'
 
@@ -70,7 +70,7 @@ for (const part of parts) {
     say(`${part.program} failed: ${String(error)}`)
   }
 }
-const table = (await format(`${describeRun()}\n\n${renderTable(rows)}`, { parser: 'markdown' })).trim()
+const table = (await format('table.md', `${describeRun()}\n\n${renderTable(rows)}`)).code.trim()
 console.error(`\n${table}`)
 if (failed.length > 0) {
   say(`wrote nothing, because ${failed.join(', ')} failed`)

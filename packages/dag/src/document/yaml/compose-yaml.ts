@@ -151,7 +151,7 @@ class Composer {
     const outer = outerStart(event, start)
     const digits = numberForm === 'integer' ? String(read.value) : undefined
     const numberText = typeof value === 'number' ? getScalarValue(this.#source, event) : digits
-    // prettier-ignore
+    // oxfmt-ignore
     this.#add(
       { kind: 'scalar', at, start, end, outer, isAlias: false, value, weight, height: 1, form, numberForm, numberText },
       this.#anchorOf(event),
@@ -213,7 +213,7 @@ class Composer {
     } else {
       const { kind, value, entries, written } = parts
       const merges = parts.merges ?? noMerges
-      // prettier-ignore
+      // oxfmt-ignore
       this.#add(
         { kind, at, start: at, end, outer, isAlias: false, value, weight, height, isFlow, entries, written, merges },
         anchor,
