@@ -330,13 +330,11 @@ export const keepClassNames = (text) =>
 /** A module keeps its own location, where it finds templates, migrations and the entries of threads. */
 export function adaptModule(text, path) {
   const resolved = (target) => `require('node:path').join(__bundleFolder, ${JSON.stringify(target)})`
-  return (
-    text
-      .replaceAll('import.meta.url', `require('node:url').pathToFileURL(${resolved(path)}).href`)
-      .replaceAll('import.meta.dirname', resolved(dirname(path)))
-      // Only the unused parts of a namespace can be dropped.
-      .replace(/^import \{ z \} from 'zod'/m, "import * as z from 'zod'")
-  )
+  return text
+    .replaceAll('import.meta.url', `require('node:url').pathToFileURL(${resolved(path)}).href`)
+    .replaceAll('import.meta.dirname', resolved(dirname(path)))
+    // Only the unused parts of a namespace can be dropped.
+    .replace(/^import \{ z \} from 'zod'/m, "import * as z from 'zod'")
 }
 
 const sourcesByIndex = new Map()

@@ -181,7 +181,9 @@ function endless(
   sources: IntList,
   targets: IntList,
 ):
-  { kind: 'deadlock'; entry: number } | { kind: 'livelock'; entry: number; cycle: readonly number[] } | null {
+  | { kind: 'deadlock'; entry: number }
+  | { kind: 'livelock'; entry: number; cycle: readonly number[] }
+  | null {
   const left = new Int32Array(count)
   const starts = new Int32Array(count + 1)
   for (let edge = 0; edge < sources.length; edge++) {

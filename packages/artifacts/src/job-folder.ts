@@ -62,15 +62,13 @@ export class JobFolder {
       if (entry?.kind === 'job' && entry.attempt <= this.attempt)
         found.push({ attempt: entry.attempt, name: name.replace(/\.job$/, '') })
     }
-    return (
-      found
-        // Attempt ids sort by time, so the latest sibling comes first.
-        .toSorted((a, b) => b.attempt - a.attempt || (a.name < b.name ? 1 : -1))
-        .map(
-          ({ attempt, name }) =>
-            new JobFolder({ attempt, outputPrefix: this.outputPrefix.replace(/[^/]+$/, name) }, this.#retry),
-        )
-    )
+    return found
+      // Attempt ids sort by time, so the latest sibling comes first.
+      .toSorted((a, b) => b.attempt - a.attempt || (a.name < b.name ? 1 : -1))
+      .map(
+        ({ attempt, name }) =>
+          new JobFolder({ attempt, outputPrefix: this.outputPrefix.replace(/[^/]+$/, name) }, this.#retry),
+      )
   }
 
   /** The folder of an attempt whose usual place was used before a restore. `storage/commit.py` uses the same name. */

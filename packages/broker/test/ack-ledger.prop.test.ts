@@ -3,7 +3,8 @@ import { expect, test } from 'vitest'
 import { AckLedger } from '../src/amqp/ack-ledger.ts'
 
 type Step =
-  { readonly kind: 'ack' | 'settle' | 'deliver'; readonly pick: number } | { readonly kind: 'flush' }
+  | { readonly kind: 'ack' | 'settle' | 'deliver'; readonly pick: number }
+  | { readonly kind: 'flush' }
 
 const steps = fc.array(
   fc.oneof(

@@ -20,7 +20,8 @@ export interface ManifestFault extends JsonObject {
 }
 
 export type ReadManifest =
-  { readonly manifest: AlgorithmManifest } | { readonly faults: readonly ManifestFault[] }
+  | { readonly manifest: AlgorithmManifest }
+  | { readonly faults: readonly ManifestFault[] }
 
 async function readText(file: string): Promise<string> {
   const decoded = decodeText(await readFile(file))

@@ -191,28 +191,25 @@ dag:
   await console.close()
 })
 
-test.concurrent(
-  'who signs out in one tab is asked in the others, and goes on where the work was',
-  async () => {
-    const console = await open()
-    const page = await console.goto('/runs')
-    await page.evaluate('window.isSamePage = true')
-    const other = await console.tab('/datasets')
-    await other.getByRole('button', { name: /^Account of/ }).click()
-    await other.getByRole('menuitem', { name: 'Sign out' }).click()
-    await other.getByRole('form', { name: 'Sign in' }).waitFor()
-    // The list asks for news by itself, so the form may cover it at any moment: nothing on the page is touched.
-    const form = page.getByRole('form', { name: 'Sign in' })
-    await form.getByRole('button', { name: 'Sign in with a token' }).click()
-    await form.getByLabel('Access token').fill(token)
-    await form.getByRole('button', { name: 'Sign in', exact: true }).click()
-    await form.waitFor({ state: 'detached' })
-    await page.getByRole('link', { name: 'Models' }).click()
-    await page.waitForURL(`${server()}/models`)
-    expect(await page.evaluate('window.isSamePage')).toBe(true)
-    await console.close()
-  },
-)
+test.concurrent('who signs out in one tab is asked in the others, and goes on where the work was', async () => {
+  const console = await open()
+  const page = await console.goto('/runs')
+  await page.evaluate('window.isSamePage = true')
+  const other = await console.tab('/datasets')
+  await other.getByRole('button', { name: /^Account of/ }).click()
+  await other.getByRole('menuitem', { name: 'Sign out' }).click()
+  await other.getByRole('form', { name: 'Sign in' }).waitFor()
+  // The list asks for news by itself, so the form may cover it at any moment: nothing on the page is touched.
+  const form = page.getByRole('form', { name: 'Sign in' })
+  await form.getByRole('button', { name: 'Sign in with a token' }).click()
+  await form.getByLabel('Access token').fill(token)
+  await form.getByRole('button', { name: 'Sign in', exact: true }).click()
+  await form.waitFor({ state: 'detached' })
+  await page.getByRole('link', { name: 'Models' }).click()
+  await page.waitForURL(`${server()}/models`)
+  expect(await page.evaluate('window.isSamePage')).toBe(true)
+  await console.close()
+})
 
 test.concurrent('a user ends all logins from the account menu', async () => {
   const account = { username: 'on-call', password: 'correct horse battery' }

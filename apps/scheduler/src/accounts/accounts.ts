@@ -62,7 +62,8 @@ export interface Login {
 }
 
 type Checked =
-  ({ readonly isRight: true } & UserSecret) | { readonly isRight: false; readonly user: UserRecord | null }
+  | ({ readonly isRight: true } & UserSecret)
+  | { readonly isRight: false; readonly user: UserRecord | null }
 
 /** A login ends after this time. */
 export const sessionMs = 12 * 3_600_000

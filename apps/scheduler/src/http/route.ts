@@ -38,7 +38,15 @@ export type OwnershipRule =
  * their lists. `in_handler`: the handler checks what it reads, as with `requireReader`. `shared`: it shows no team's data.
  */
 export type ReadRule =
-  'dag' | 'run' | 'task' | 'schedule' | 'dataset' | 'model' | 'filtered' | 'in_handler' | 'shared'
+  | 'dag'
+  | 'run'
+  | 'task'
+  | 'schedule'
+  | 'dataset'
+  | 'model'
+  | 'filtered'
+  | 'in_handler'
+  | 'shared'
 
 /** Names the owned object that an answer, or an item of its page, shows. */
 export type Identify = (

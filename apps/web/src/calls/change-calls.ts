@@ -3,7 +3,8 @@ import type { TaskCallChangesView, TaskCallFilter, TaskCallOutcomeView } from '@
 import { api } from '../api/client.ts'
 
 export type CallChange = { readonly action: 'retry' | 'revoke' } & (
-  { readonly ids: readonly string[] } | { readonly filter: TaskCallFilter }
+  | { readonly ids: readonly string[] }
+  | { readonly filter: TaskCallFilter }
 )
 
 export interface ChangeOptions {

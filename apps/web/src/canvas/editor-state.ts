@@ -31,7 +31,8 @@ export type Shown = 'canvas' | 'split' | 'text' | 'list'
 
 /** The part of the document that a trial runs: all of it, one operator, or one operator and everything upstream. */
 export type TrialScope =
-  { readonly kind: 'all' } | { readonly kind: 'only' | 'to'; readonly operator: string }
+  | { readonly kind: 'all' }
+  | { readonly kind: 'only' | 'to'; readonly operator: string }
 
 /** A field whose text could not be read, so the document still has the earlier value. */
 export interface UnreadField {

@@ -6,7 +6,8 @@ import { applyEdits, type TextEdit } from './text-edits.ts'
 import { changeText, readText, type TextDocument } from './text-document.ts'
 
 export type Opened =
-  { readonly ok: true; readonly data: Exact<JsonObject> } | { readonly ok: false; readonly fault: Problem }
+  | { readonly ok: true; readonly data: Exact<JsonObject> }
+  | { readonly ok: false; readonly fault: Problem }
 
 export interface Written {
   readonly edits: readonly TextEdit[]

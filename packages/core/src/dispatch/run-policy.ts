@@ -18,10 +18,7 @@ import type { AdmissionFacts, SubmissionGate } from '../ports/admission-store.ts
 const backfillHandicapS = 604_800
 
 /** A backfill stays in the pool of its DAG, whose limit may protect a database, but lets other runs go first there. */
-export const backfillPoolChoice = ({
-  pool,
-  priority = 0,
-}: DagPlan): PoolChoice & { readonly pool: string } =>
+export const backfillPoolChoice = ({ pool, priority = 0 }: DagPlan): PoolChoice & { readonly pool: string } =>
   pool === undefined ? { pool: backfillPoolName } : { pool, priority: priority - backfillHandicapS }
 
 /** Whether a finished run has to be admitted again before it reruns. The conditions are those for a new run. */

@@ -2,7 +2,14 @@
 
 /** `json_value` stands outside of quotes, and `json_items` is all that stands between two brackets. */
 export type TextEncoding =
-  'json_string' | 'json_value' | 'json_items' | 'form' | 'xml' | 'cdata' | 'double_quoted' | 'backticked'
+  | 'json_string'
+  | 'json_value'
+  | 'json_items'
+  | 'form'
+  | 'xml'
+  | 'cdata'
+  | 'double_quoted'
+  | 'backticked'
 
 const xmlEscapes: Readonly<Record<string, string>> = {
   '&': '&amp;',

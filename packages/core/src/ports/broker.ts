@@ -229,7 +229,8 @@ export interface Broker {
   countDelayed?: ((queue: string) => Promise<number | undefined>) | undefined
   /** Gives the headers of the next message of each priority, without taking it. Undefined where the broker cannot tell. */
   peekHeaders?:
-    ((queue: string) => Promise<readonly NonNullable<Delivery['headers']>[] | undefined>) | undefined
+    | ((queue: string) => Promise<readonly NonNullable<Delivery['headers']>[] | undefined>)
+    | undefined
   /** The time until the last delayed message of any queue is due. Only with `canDelay`. */
   findLongestDelayMs?: (() => Promise<number | undefined>) | undefined
   /** Moves the queue's delayed messages with this correlation id to its head. Only with `canDelay`. */

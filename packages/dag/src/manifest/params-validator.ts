@@ -17,7 +17,8 @@ const ajv = new Ajv2020({
 })
 
 type Compiled =
-  { readonly validate: ValidateFunction; readonly validator: ParamsValidator } | { readonly fault: string }
+  | { readonly validate: ValidateFunction; readonly validator: ParamsValidator }
+  | { readonly fault: string }
 const compiled = new WeakMap<AlgorithmManifest, Compiled>()
 
 function compile(manifest: AlgorithmManifest): Compiled {

@@ -14,7 +14,15 @@ import {
 } from './peers.ts'
 
 type Shared =
-  'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'ownership' | 'database' | 'waits'
+  | 'store'
+  | 'broker'
+  | 'topology'
+  | 'clock'
+  | 'logger'
+  | 'name'
+  | 'ownership'
+  | 'database'
+  | 'waits'
 
 interface EventConsumersDeps extends Pick<EngineState, Shared> {
   readonly pools?: Pick<Pools, 'heard' | 'pause'>

@@ -35,7 +35,14 @@ export interface JobStatus {
    * `finished` does not promise a result: only the artifact store does.
    */
   readonly state:
-    'waiting' | 'unschedulable' | 'running' | 'finished' | 'failed' | 'lost' | 'stopped' | 'unknown'
+    | 'waiting'
+    | 'unschedulable'
+    | 'running'
+    | 'finished'
+    | 'failed'
+    | 'lost'
+    | 'stopped'
+    | 'unknown'
   /** A sentence that says why it waits or how it ended, where the platform tells. */
   readonly reason?: string
   /** The platform's own page about the job. */

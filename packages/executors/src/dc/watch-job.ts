@@ -7,7 +7,8 @@ import { pauses } from './waiting.ts'
 
 /** How a job ended: with the outcome that it left, or with no more than the platform's word. */
 export type WatchedEnd =
-  { readonly outcome: JobOutcome } | { readonly status: JobStatus; readonly lastLine: string }
+  | { readonly outcome: JobOutcome }
+  | { readonly status: JobStatus; readonly lastLine: string }
 
 type Sighting = JobStatus | { readonly state: 'away'; readonly reason: string; readonly pageUrl?: never }
 

@@ -232,7 +232,8 @@ export function group<const Members extends readonly AnySignature[]>(
 
 /** The outcome of a member of a chord with `settled: true`, in the form of `Promise.allSettled`. */
 export type Settled<Value> =
-  { status: 'fulfilled'; value: Value } | { status: 'rejected'; reason: { type: string; message: string } }
+  | { status: 'fulfilled'; value: Value }
+  | { status: 'rejected'; reason: { type: string; message: string } }
 
 type AllSettled<Values> = { [Index in keyof Values]: Settled<Values[Index]> }
 

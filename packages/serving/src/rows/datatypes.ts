@@ -89,7 +89,7 @@ export const binaryDatatypes: Readonly<Record<string, string>> = {
 
 /** What the models of this platform compute with. */
 export const datatypeOf = (type: SignatureColumn['type']): V2Datatype =>
-  (({ number: 'FP64', string: 'BYTES', boolean: 'BOOL', datetime: 'BYTES' }) as const)[type]
+  ({ number: 'FP64', string: 'BYTES', boolean: 'BOOL', datetime: 'BYTES' } as const)[type]
 
 /** The shape of a column in a model's metadata, where -1 stands for any length. */
 export const shapeOf = (list: SignatureColumn['list']): number[] =>

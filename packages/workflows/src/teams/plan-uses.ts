@@ -55,9 +55,8 @@ export async function findForeignUses(
   deps: UseDeps,
   run?: PlannedRun,
 ): Promise<AppError[]> {
-  const pools = [run?.pool ?? plan.pool, ...plan.operators.map(({ pool }) => pool)].flatMap(
-    (name): Owned[] =>
-      name === undefined || builtInPoolNames.includes(name) ? [] : [{ kind: 'pool', name }],
+  const pools = [run?.pool ?? plan.pool, ...plan.operators.map(({ pool }) => pool)].flatMap((name): Owned[] =>
+    name === undefined || builtInPoolNames.includes(name) ? [] : [{ kind: 'pool', name }],
   )
   const uses = [...plan.operators.flatMap((operator) => findTarget(operator, run, deps)), ...pools]
   const owners = await deps.store.findOwners([
