@@ -1,31 +1,39 @@
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { releases } from '../upgrade/releases.ts'
+import { addRelease, parseReleased, releasedFile } from './released-surface.ts'
 import { describeSurface, findBreaks, omitPrivateExports } from './surface.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const current = await describeSurface(root)
-const folder = join(import.meta.dirname, 'released')
-const readSurface = (version) =>
-  readFileSync(join(folder, `${version}.txt`), 'utf8')
-    .trimEnd()
-    .split('\n')
+const surfaces = parseReleased(readFileSync(releasedFile, 'utf8'))
 
 test('the list of releases and the recorded surfaces agree', () => {
-  expect(new Set(readdirSync(folder))).toEqual(new Set(releases.map(({ version }) => `${version}.txt`)))
+  expect(new Set(surfaces.keys())).toEqual(new Set(releases.map(({ version }) => version)))
+})
+
+test('recording a release repeats no fact, and leaves earlier releases as they were', () => {
+  const text = addRelease('# 1 2\na\nb\n\n# 1\nc\n', '3', ['a', 'c', 'd'])
+  expect(text).toBe('# 1 2 3\na\n\n# 1 2\nb\n\n# 1 3\nc\n\n# 3\nd\n')
+  expect(Object.fromEntries(parseReleased(text))).toEqual({
+    1: ['a', 'b', 'c'],
+    2: ['a', 'b'],
+    3: ['a', 'c', 'd'],
+  })
+  expect(() => addRelease(text, '3', ['a'])).toThrow('already recorded')
 })
 
 test.each(releases)('the public surface of $version still exists', ({ version }) => {
-  const released = readSurface(version).filter((line) => !line.startsWith('python '))
+  const released = surfaces.get(version)!.filter((line) => !line.startsWith('python '))
   expect(findBreaks(released, current)).toEqual([])
 })
 
 test.each(releases)(
   'workers of $version are sent no default of a parameter that they would refuse',
   async ({ version }) => {
-    const released = new Set(readSurface(version))
+    const released = new Set(surfaces.get(version))
     const unknown = (await loadAlgorithms([builtinAlgorithmsDir()]))
       .all()
       .filter(({ algo_name: name }) => released.has(`algorithm ${name}`))

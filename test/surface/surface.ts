@@ -6,14 +6,15 @@
  * A release records only the exports that `omitPrivateExports` keeps. Releases up to 0.3.0 recorded those of every
  * workspace, so `describeSurface` still lists them all.
  *
- *   npm run surface -- CHECKOUT > test/surface/released/VERSION.txt
+ * `npm run surface -- [CHECKOUT]` adds the checkout's version to `released.txt`.
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { listInternalMembers, readComments } from './export-comments.ts'
+import { addRelease, releasedFile } from './released-surface.ts'
 
 const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'))
 const load = (...path) => import(pathToFileURL(join(...path)).href)
@@ -233,5 +234,7 @@ if (process.argv[1] === import.meta.filename) {
     },
   )
   const lines = omitPrivateExports(root, await describeSurface(root))
-  process.stdout.write(`${lines.join('\n')}\n${python}`)
+  const facts = [...lines, ...python.trimEnd().split('\n')]
+  const { version } = readJson(join(root, 'package.json'))
+  writeFileSync(releasedFile, addRelease(readFileSync(releasedFile, 'utf8'), version, facts))
 }

@@ -13,8 +13,12 @@ ROOT = Path(__file__).parents[4]
 
 
 def read_releases():
-    files = sorted((ROOT / "test/surface/released").iterdir())
-    return [re.findall(r"^python .*", file.read_text(), re.MULTILINE) for file in files]
+    surfaces = {}
+    for section in re.split(r"(?m)^# ", (ROOT / "test/surface/released.txt").read_text())[1:]:
+        heading, *facts = section.splitlines()
+        for version in heading.split():
+            surfaces.setdefault(version, []).extend(fact for fact in facts if fact.startswith("python "))
+    return [sorted(facts) for facts in surfaces.values()]
 
 
 def test_released_names_and_signatures_still_exist():
