@@ -4,5 +4,5 @@ export const releases = [
   { version: '0.2.0', commit: 'cfd8826' },
   { version: '0.3.0', commit: '304f33d8' },
   { version: '0.4.0', commit: '85b453b2' },
-  { version: '0.5.0', commit: 'b2e3b9d1' },
+  { version: '0.5.0', commit: '318a9b3f' },
 ] as const

@@ -11,7 +11,7 @@ export const commits = [
   'd37ee63',
   '304f33d8',
   '85b453b2',
-  'b2e3b9d1',
+  '318a9b3f',
 ] as const
 export type GoldenMessage = JsonObject & { readonly body: JsonObject }
 
@@ -77,7 +77,7 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'connection check reply': replyOf(contracts.connectionCheckReplySchema),
   'preview request': requestOf(contracts.previewRequestSchema),
   'preview reply': replyOf(contracts.previewReplySchema),
-  // These were first recorded for b2e3b9d1.
+  // These were first recorded for 318a9b3f.
   'retried task': ({ headers }) => headers[contracts.avoidHeader],
   'stamped call': ({ headers }) => parseStamp(headers[callHeader], headers['id']),
   'step succeeded': contracts.decodeTaskMessage,

@@ -85,6 +85,25 @@ describe('a schedule beside its task', () => {
     expect(due).toEqual([100])
   })
 
+  // Workers of two releases share a schedule during a deploy, so never edit this message.
+  it('resends a call with the id and headers that 0.5.0 gave it', async () => {
+    const { deploy, wait } = await createFleet()
+    const { broker } = await deploy({ every: 100 })
+    const publish = broker.publish.bind(broker)
+    const sent = []
+    broker.publish = (messages) => {
+      const call = messages.find(({ headers }) => headers?.['task'] === 'tick')
+      return call && sent.push(call) === 1 ? new Promise(() => {}) : publish(messages)
+    }
+    await wait(190)
+    expect(sent[1].headers).toMatchObject({
+      id: '1a20e5af-9ea5-57a4-bca2-1c3097ed350e',
+      celeriac_call: '1700000100000.0000 - 1a20e5af-9ea5-57a4-bca2-1c3097ed350e',
+      celeriac_due: '2023-11-14T22:15:00.000Z',
+      celeriac_resent: true,
+    })
+  })
+
   it("loses no due time that is a fraction of a millisecond ahead by the store's clock", async () => {
     const { deploy, pass, wait, due } = await createFleet()
     await (await deploy({ cron: '* * * * * *' })).worker.stop()
