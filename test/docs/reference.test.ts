@@ -4,12 +4,17 @@ import { environmentNames, isConnectionVariable } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 // @ts-expect-error a plain script, shared with `npm run docs:reference`
 import { renderReference } from '../../scripts/reference.mjs'
+import { renderSharedTables, sharedTablesFile } from '../../scripts/shared-tables.ts'
 
 const pages = (await renderReference()) as Record<string, string>
 
 test.each(Object.keys(pages))('docs/%s is what the code says (else: npm run docs:reference)', (file) => {
   const written = readFileSync(join(import.meta.dirname, '..', '..', 'docs', file), 'utf8')
   expect(written).toBe(pages[file])
+})
+
+test('Python has the tables of TypeScript (else: npm run docs:reference)', () => {
+  expect(readFileSync(sharedTablesFile, 'utf8')).toBe(renderSharedTables())
 })
 
 test("programs of one environment know each other's variables: none is called unknown", () => {

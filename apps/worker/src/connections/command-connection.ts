@@ -11,9 +11,9 @@ const commandSchema = z.strictObject({
   stop_grace_s: z.unknown().optional(),
 })
 
-const stopSignals = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT']
+export const stopSignals = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT']
 /** The scheduler gives an attempt up 30 seconds after its time limit. */
-const longestStopGraceS = 25
+export const longestStopGraceS = 25
 
 function readStop(signal: unknown, graceS: unknown): Pick<Connection, 'stop_signal' | 'stop_grace_s'> {
   if (signal !== undefined && !(typeof signal === 'string' && stopSignals.includes(signal)))

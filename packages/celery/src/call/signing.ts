@@ -34,7 +34,7 @@ export type SignedMessage = Pick<
   'contentType' | 'contentEncoding' | 'replyTo' | 'headers'
 > & { readonly body: Uint8Array }
 
-const signedHeaders = [
+export const signedHeaders = [
   'compression',
   'task',
   'id',

@@ -3,8 +3,8 @@ import type { WarningCode } from '../errors/warning-codes.ts'
 import type { OperatorTask, TaskResult } from '../runs/run.ts'
 import { hiddenText } from '../values/sensitivity.ts'
 
-/** These warnings mean that a model's scores cannot be taken at face value. `drift/model_review.py` has the same list. */
-const doubtCodes: ReadonlySet<string> = new Set<WarningCode>([
+/** These warnings mean that a model's scores cannot be taken at face value. */
+export const doubtCodes: ReadonlySet<string> = new Set<WarningCode>([
   'leaking_feature',
   'no_better_than_baseline',
   'similar_labels',

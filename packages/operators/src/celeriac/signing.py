@@ -26,23 +26,10 @@ from celery.app.amqp import AMQP
 from kombu import Producer, pools
 from kombu.pools import ProducerPool
 
+from .shared_tables import SIGNED_HEADERS
+
 HEADER = "celeriac-signature"
 MIN_SECRET_LENGTH = 32
-
-_SIGNED_HEADERS = (
-    "compression",
-    "task",
-    "id",
-    "root_id",
-    "parent_id",
-    "group",
-    "group_index",
-    "retries",
-    "eta",
-    "expires",
-    "ignore_result",
-    "replaced_task_nesting",
-)
 
 
 def sign_tasks(app: Celery, key_id: str, secret: str) -> None:
@@ -101,7 +88,7 @@ def signature(
         key_id,
         content_type,
         content_encoding,
-        *(_canonical(headers.get(name)) for name in _SIGNED_HEADERS),
+        *(_canonical(headers.get(name)) for name in SIGNED_HEADERS),
         _milliseconds(hard),
         _milliseconds(soft),
         reply_to or None,

@@ -1,12 +1,8 @@
 """Verdicts reach the warnings of a run in Python, unless they are silenced."""
 
-import re
-from pathlib import Path
-
 import pytest
 
 from celeriac import dag, ops
-from celeriac.sdk.testing.verdicts import VERDICTS
 
 
 @pytest.mark.parametrize("has_items", [False, True])
@@ -24,9 +20,3 @@ def test_a_verdict_is_a_warning_unless_it_is_silenced(silence, count, has_items)
     run = unmatched.test()
     assert [each["code"] for each in run.operators["join"].get("warnings", [])] == ["join_matched_nothing"] * count
     assert len([each for each in run.warnings if each.startswith("join: ")]) == count
-
-
-def test_the_verdicts_are_those_of_the_engine():
-    source = (Path(__file__).parents[3] / "core/src/errors/warning-codes.ts").read_text()
-    table = source.partition("export const verdicts")[2].partition("\n}")[0]
-    assert set(re.findall(r"^  (\w+):", table, re.MULTILINE)) == set(VERDICTS)

@@ -1,5 +1,4 @@
 import json
-import re
 import socket
 import subprocess
 import sys
@@ -10,7 +9,7 @@ from celery import Celery
 from celery.utils.saferepr import saferepr
 
 from celeriac import history
-from celeriac.history import records, sender
+from celeriac.history import sender
 from celeriac.history.display import CallDisplay
 from celeriac.history.find_secrets import Call
 from celeriac.history.policies import Policies, Sampler
@@ -35,19 +34,6 @@ def display(args=(), kwargs=None, *, embed=None, redact=(), **options):
 def test_the_plugin_loads_no_scientific_library():
     code = "import sys, celeriac.history; print(sorted({'numpy', 'pandas', 'pyarrow', 'sklearn'} & set(sys.modules)))"
     assert subprocess.check_output([sys.executable, "-c", code], cwd=PACKAGES / "operators" / "src").strip() == b"[]"
-
-
-def test_limits_are_those_of_the_contract():
-    source = (PACKAGES / "contracts" / "src" / "messages" / "task-history.ts").read_text()
-    # Python workers run no durable tasks, so they need no limits for steps.
-    limits = [int(each) for each in re.findall(r"^  (?!step)\w+: ([\d_]+),$", source, re.MULTILINE)]
-    assert limits == [
-        records.NAME_LIMIT,
-        records.VALUE_LIMIT,
-        records.TRACEBACK_LIMIT,
-        records.BODY_LIMIT,
-        records.BATCH_LIMIT,
-    ]
 
 
 def test_secret_looking_keys_are_masked_but_the_message_is_kept():

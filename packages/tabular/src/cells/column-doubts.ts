@@ -186,8 +186,10 @@ function tokenAsWord(survey: ColumnSurvey): Finding | null {
   }
 }
 
+export const nullWords: readonly string[] = ['?', 'n/a', '#N/A', '<NA>', '(null)']
+
 function wordAsToken(survey: ColumnSurvey, { tokens }: Table): Finding | null {
-  const value = examplesOf(survey).find((text) => /^(?:\?|n\/a|#N\/A|<NA>|\(null\))$/.test(text))
+  const value = examplesOf(survey).find((text) => nullWords.includes(text))
   if (value === undefined) return null
   return {
     code: 'unlisted_null',

@@ -54,12 +54,12 @@ function isoOf(parts: Partial<Record<string, string>>): string {
   return `${date} ${two(hour)}:${two(M)}:${two(S)}${f === undefined ? '' : `.${f}`}`
 }
 
-const usualFormats = [
+export const usualFormats = [
   ['%d/%m/%Y', '%m/%d/%Y', '%d/%m/%y', '%m/%d/%y', '%d-%m-%Y', '%m-%d-%Y', '%d.%m.%Y', '%d.%m.%y'],
   ['%Y/%m/%d', '%Y.%m.%d', '%Y-%m-%d', '%Y年%m月%d日'],
   ['%d-%b-%Y', '%d-%b-%y', '%d %b %Y', '%d %B %Y', '%b %d, %Y', '%B %d, %Y'],
 ].flat()
-const usualTimes = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p']
+export const usualTimes = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p']
 const usualReaders = usualFormats.flatMap((date) =>
   usualTimes.map((time) => ({ format: date + time, read: dateReader(date + time) })),
 )

@@ -18,7 +18,7 @@ export interface Notation extends NumberNotation {
 export type CellReader = (text: string) => string | null
 
 /** Spreadsheets write typographic spaces and apostrophes where people type plain ones. */
-const lookalikes: Readonly<Record<string, string>> = { ' ': ' \u00a0\u202f\u2009', "'": "'’" }
+export const lookalikes: Readonly<Record<string, string>> = { ' ': ' \u00a0\u202f\u2009', "'": "'’" }
 
 /** Groups must be whole, so that 2,5 is never 25. Commas may also group by two, as in India. */
 export function numberReader({ decimal, thousands }: NumberNotation): CellReader {

@@ -7,7 +7,7 @@ import type { Dialect } from './record-splitter.ts'
 
 export const headBytes = 65_536
 const mostRows = 100
-const usualDelimiters = [',', ';', '\t', '|']
+export const usualDelimiters = [',', ';', '\t', '|']
 
 interface Row {
   /** Without quotes, and without the delimiters between them. */

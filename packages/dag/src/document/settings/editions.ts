@@ -1,7 +1,7 @@
 /**
  * An edition changes defaults that released documents rely on. To add one, give it a field here, read that from
  * `DagShape.defaults`, and add a row to the table in docs/reference/document-format.md. If it matters to `Dag.test`, also
- * add it to `celeriac/sdk/editions.py`. Defaults are compiled into the plan, so engines and workers know no editions.
+ * read it in `celeriac/sdk/editions.py`. Defaults are compiled into the plan, so engines and workers know no editions.
  */
 import { isMapping, type PlanOperator } from '@celeriac/core'
 import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
@@ -31,7 +31,7 @@ const withoutEdition: EditionDefaults = {
   hasRarePositive: false,
 }
 
-const editions: ReadonlyMap<number, EditionDefaults> = new Map([
+export const editions: ReadonlyMap<number, EditionDefaults> = new Map([
   [
     2027,
     {

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote, unquote
 
+from ..shared_tables import LONGEST_STOP_GRACE_S, STOP_SIGNALS
 from .allow_lists import ALLOW_LIST_KEYS, read_allow_list
 
 SCHEMES = {
@@ -20,8 +21,6 @@ SCHEMES = {
     "https": "https",
 }
 HOST = r"(?:[\w.%-]*|\[[0-9a-fA-F:.]+\])(?::\d{1,5})?"
-STOP_SIGNALS = ("SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT")
-LONGEST_STOP_GRACE_S = 25
 AMBIGUOUS = 'has no clear host and port; percent-encode the password, or write {"url": "…", "password": "…"}'
 OTHER_SECRET = 'write any other secret as {"secret": "…"}'
 # A path segment of this length is probably the token, which a server may also quote alone.

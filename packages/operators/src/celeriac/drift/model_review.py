@@ -11,6 +11,7 @@ from ..errors import SoftTimeLimitExceeded
 from ..manifests import registry
 from ..preparing.labelled_rows import with_label
 from ..serving.model_preparation import Preparation
+from ..shared_tables import DOUBT_CODES
 from ..tabular.columns import with_columns
 from ..transforms.python_step import PythonStep
 from ..validation.important_columns import (
@@ -24,8 +25,6 @@ from ..validation.important_columns import (
 from .input_histograms import MAX_INPUTS
 from .score_histogram import ROWS, Sampler
 
-# model-doubts.ts in core has the same list.
-DOUBT_CODES = ("leaking_feature", "no_better_than_baseline", "similar_labels", "leakage")
 SHUFFLING_SECONDS = 1.0
 
 

@@ -11,14 +11,16 @@ from datetime import datetime
 from functools import wraps
 from typing import Any, ParamSpec
 
+from ..shared_tables import HISTORY_LIMITS
+
 Record = dict[str, Any]
 P = ParamSpec("P")
 
-NAME_LIMIT = 255
-VALUE_LIMIT = 2_048
-TRACEBACK_LIMIT = 16_384
-BODY_LIMIT = 262_144
-BATCH_LIMIT = 2_097_152
+NAME_LIMIT = HISTORY_LIMITS["name"]
+VALUE_LIMIT = HISTORY_LIMITS["value"]
+TRACEBACK_LIMIT = HISTORY_LIMITS["traceback"]
+BODY_LIMIT = HISTORY_LIMITS["messageBody"]
+BATCH_LIMIT = HISTORY_LIMITS["batch"]
 LAST_INSTANT = 253_402_300_799_999
 
 logger = logging.getLogger("celeriac.history")

@@ -1,4 +1,4 @@
-"""The defaults of each edition that the SDK applies itself. The server's are in `editions.ts` of packages/dag."""
+"""The defaults of each edition that the SDK applies itself."""
 
 from __future__ import annotations
 
@@ -6,13 +6,21 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..manifests.plain_names import find_full_name
+from ..shared_tables import EDITIONS
 from .algorithms import load_manifests
 from .errors import DagError, Json
 from .expressions import omit_none
 
 DEPLOYERS = ("deploy", "spark_deploy", "algo_local_model_deploy", "algo_dc_model_deploy")
 _DEFAULTS: dict[int, Json] = {
-    2027: {"frames": "pandas", "require_inputs": True, "list_answers": True, "rare_positive": True, "tests_write": True}
+    edition: {
+        "frames": defaults["frames"],
+        "require_inputs": defaults["hasExactSignatures"],
+        "list_answers": defaults["hasExactSignatures"],
+        "rare_positive": defaults["hasRarePositive"],
+        "tests_write": True,
+    }
+    for edition, defaults in EDITIONS.items()
 }
 
 

@@ -7,6 +7,7 @@ import unicodedata
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
+from ...shared_tables import NULL_WORDS
 from ...tabular.reading import CsvOptions
 from .column_survey import ColumnSurvey
 from .doubts import Doubt, show
@@ -17,7 +18,6 @@ _AMOUNT_SIGNS = re.compile(
     rf"^\(|\)$|-$|\u2212|%|(?:US|HK|NT|[ACRS])?{_CURRENCY}|\b(?:USD|EUR|GBP|CNY|RMB|JPY|CHF|INR|CAD|AUD)\b|元", re.ASCII
 )
 _CHOICES = " (the first setting confirms that, and the second keeps the text)"
-_NULL_WORDS = ("?", "n/a", "#N/A", "<NA>", "(null)")
 
 
 class _Finding(NamedTuple):
@@ -151,7 +151,7 @@ def _find_token_as_word(survey: ColumnSurvey, tokens: list[str]) -> _Finding | N
 
 
 def _find_word_as_token(survey: ColumnSurvey, tokens: list[str]) -> _Finding | None:
-    if (value := next((text for text in survey.examples if text in _NULL_WORDS), None)) is None:
+    if (value := next((text for text in survey.examples if text in NULL_WORDS), None)) is None:
         return None
     message = 'was read as text, but may mean "missing"'
     return _Finding("unlisted_null", value, message, [{"null_tokens": [*tokens, value]}])

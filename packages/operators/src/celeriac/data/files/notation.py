@@ -13,11 +13,10 @@ from typing import NamedTuple
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ...shared_tables import LOOKALIKES, USUAL_DATES, USUAL_TIMES
 from .cell_forms import find_form, match_form, match_whole
 
 TRUE, FALSE = ("true", "t", "yes", "y", "1", "是"), ("false", "f", "no", "n", "0", "否")
-# Spreadsheets write typographic spaces and apostrophes where people type plain ones.
-_LOOKALIKES = {" ": " \u00a0\u202f\u2009", "'": "'\u2019"}
 _USUAL_SIGNS = [(".", ","), (",", "."), (".", " "), (",", " "), (".", "'")]
 _MINUTE = r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d"
 _ZONE = r"(?:Z| UTC| ?[+-]\d\d(?::?\d\d)?)"
@@ -39,12 +38,6 @@ DIRECTIVES = {
     "S": "[0-5]?[0-9]",
     "f": "[0-9]{1,6}",
 }
-_USUAL_DATES = [
-    *("%d/%m/%Y", "%m/%d/%Y", "%d/%m/%y", "%m/%d/%y", "%d-%m-%Y", "%m-%d-%Y", "%d.%m.%Y", "%d.%m.%y"),
-    *("%Y/%m/%d", "%Y.%m.%d", "%Y-%m-%d", "%Y年%m月%d日"),
-    *("%d-%b-%Y", "%d-%b-%y", "%d %b %Y", "%d %B %Y", "%b %d, %Y", "%B %d, %Y"),
-]
-_USUAL_TIMES = ["", " %H:%M", " %H:%M:%S", " %I:%M %p", " %I:%M:%S %p"]
 
 
 class Notation(NamedTuple):
@@ -76,7 +69,7 @@ class Notation(NamedTuple):
         if self.thousands is None:
             return texts
         plain, others = texts, texts
-        for sign in _LOOKALIKES.get(self.thousands, self.thousands):
+        for sign in LOOKALIKES.get(self.thousands, self.thousands):
             plain = pc.replace_substring(plain, sign, "")
         fits = match_whole(texts, _write_number_pattern(self.decimal, self.thousands))
         if self.decimal == ",":
@@ -103,7 +96,7 @@ def _respell_times(texts: pa.ChunkedArray, *, may_cut: bool) -> pa.ChunkedArray:
 
 def _write_number_pattern(decimal: str, thousands: str) -> str:
     """Groups must be whole, so that 2,5 is never 25. Commas may also group by two, as in India."""
-    sign, fraction = f"[{_LOOKALIKES.get(thousands, thousands)}]", rf"[{decimal}]\d+"
+    sign, fraction = f"[{LOOKALIKES.get(thousands, thousands)}]", rf"[{decimal}]\d+"
     grouped = rf"[1-9]\d{{0,2}}(?:{sign}\d{{{2 if thousands == ',' else 3},3}}){{0,9}}{sign}\d{{3}}"
     return rf"[+-]?(?:(?:{grouped}|\d+)(?:{fraction})?|{fraction})(?:[eE][+-]?\d+)?"
 
@@ -114,7 +107,7 @@ def find_notations(texts: Sequence[str]) -> list[Notation]:
     for decimal, thousands in _USUAL_SIGNS:
         pattern = re.compile(_write_number_pattern(decimal, thousands), re.ASCII)
         if all(map(pattern.fullmatch, texts)):
-            signs = str.maketrans(decimal, ".", _LOOKALIKES.get(thousands, thousands))
+            signs = str.maketrans(decimal, ".", LOOKALIKES.get(thousands, thousands))
             plain = tuple(text.translate(signs) for text in texts)
             if "text" not in map(find_form, plain):
                 meanings.setdefault(plain, Notation(decimal, thousands))
@@ -152,7 +145,7 @@ def find_date_formats(texts: Sequence[str]) -> list[str]:
     """The usual formats that fit all these texts, one for each meaning that they can have."""
     if not all(re.search("[0-9]{2}", text) for text in texts):
         return []
-    formats = (date + time for date in _USUAL_DATES for time in _USUAL_TIMES)
+    formats = (date + time for date in USUAL_DATES for time in USUAL_TIMES)
     fitting = [each for each in formats if all(read_date(text, each) for text in texts)]
     return list({each.replace("%B", "%b"): each for each in fitting}.values())
 

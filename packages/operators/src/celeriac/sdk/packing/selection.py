@@ -14,13 +14,13 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ...masking.stored import find_in_file
+from ...shared_tables import BUNDLE_LIMITS
 from ...steps.source import PARENT
 from ..errors import Json
 from .project_files import IGNORED, Place, ProjectFiles
 
-# The server's limits, which are in packages/contracts/src/http/bundles.ts.
-MAX_FILES = 5_000
-MAX_BYTES = 32 << 20
+MAX_FILES = BUNDLE_LIMITS["files"]
+MAX_BYTES = BUNDLE_LIMITS["bytes"]
 LARGEST_SETTINGS = 256 << 10
 MOST_NAMED = 5
 _PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn])+[A-Za-z0-9+/]")

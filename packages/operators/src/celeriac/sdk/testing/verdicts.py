@@ -2,23 +2,9 @@
 
 from __future__ import annotations
 
+from ...shared_tables import VERDICTS
 from ..graph import Node
 from .local_run import Outcome
-
-VERDICTS = (
-    "no_better_than_baseline",
-    "leaking_feature",
-    "similar_labels",
-    "join_matched_nothing",
-    "join_keys_differ",
-    "join_repeats_rows",
-    "feature_missing",
-    "fewer_rows",
-    "more_rows",
-    "column_emptied",
-    "fewer_matches",
-    "input_unchanged",
-)
 
 
 def settle_verdicts(node: Node, outcome: Outcome) -> None:
