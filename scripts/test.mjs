@@ -52,13 +52,13 @@ const runFolder = mkdtempSync(join(tmpdir(), 'celeriac-run-'))
 process.on('exit', () => rmSync(runFolder, { recursive: true, force: true }))
 ensurePackages()
 build()
+const python = await ensurePython({ root, log: console.error, test: true })
 takeChildSeconds() // Installing and building belong to no part.
 
 /** Each with its name, its counts, what failed, and how long it took. */
 const steps = []
 let isInterrupted = false
 const checks = withChecks ? run('checks, beside the tests', runChecks) : null
-const python = await ensurePython({ root, log: console.error, test: true })
 // These import packages, so they can be loaded only now.
 const { openTestRun } = await import('./test/leftovers.mjs')
 const { runPytest } = await import('./test/run-pytest.mjs')
