@@ -7,7 +7,8 @@ const platform = new LedgerPlatform()
 beforeAll(() => platform.start())
 afterAll(() => platform.stop())
 
-const seeds = Array.from({ length: 21 }, (_, index) => index)
+// A history has every mishap, and consecutive seeds go through the six policies.
+const seeds = Array.from({ length: 6 }, (_, index) => index)
 
 test.for(seeds)('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
   checkLedger(platform, seed),
