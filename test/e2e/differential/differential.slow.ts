@@ -1,6 +1,6 @@
-import { afterAll, beforeAll, describe, test } from 'vitest'
+import { afterAll, beforeAll, test } from 'vitest'
 import { Platform } from '../../support/platform.ts'
-import { comparisons, runProperties, schedulerRules } from './run-properties.ts'
+import { runProperties } from './run-properties.ts'
 
 let platform: Platform
 
@@ -10,8 +10,9 @@ beforeAll(async () => {
 })
 afterAll(() => platform?.destroy())
 
-describe('a direct call, a local test, a run, a rerun and a cached run', () => {
-  test.each(comparisons)('%s', (_title, names) => runProperties(platform, 'full', names))
-})
-
-test('a local test follows the rules of the scheduler', () => runProperties(platform, 'full', schedulerRules))
+// Only these properties read IS_FULL. differential.journey.ts runs the others at their only size.
+test.each([
+  ['every way to run a DAG gets the same values', ['arguments', 'passed_values']],
+  ['every way to run a DAG gets the same frames', ['default_frames', 'pandas_frames']],
+  ['a local test follows the rules of the scheduler', ['trigger_rules', 'table_items', 'last_values']],
+])('%s', (_title, names) => runProperties(platform, 'full', names))
