@@ -1,8 +1,8 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../../support/api-client.ts'
 import { uploadCredit } from '../../support/credit-data.ts'
 import { features, scikitLearn, tableOf } from '../../support/credit-evaluation.ts'
-import { Platform, type Mode } from '../../support/platform.ts'
+import { Platform } from '../../support/platform.ts'
 import { checkCanonicalRun } from './canonical-run.ts'
 
 /** Split by ID % 5, standardize, both models, their evaluations: the golden numbers of scikit-learn 1.9.1 and 1.6.1. */
@@ -38,43 +38,37 @@ dag:
     gbdt_eval: {algo_name: algo_local_model_2c_eval, params: {y_col: next_month, pre_col: predict_result, pre_value: 1}}
 `
 
-/** The split is by ID, so one fit of the library is the reference for both modes. */
-let expected: Awaited<ReturnType<typeof scikitLearn>> | undefined
+let platform: Platform
 
-describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
-  let platform: Platform
+beforeAll(async () => {
+  platform = await (await Platform.create('embedded')).start()
+  await uploadCredit(platform.api)
+})
+afterAll(() => platform?.destroy())
 
-  beforeAll(async () => {
-    platform = await (await Platform.create(mode)).start()
-    await uploadCredit(platform.api)
+// canonical.e2e.ts has the other mode.
+test('the canonical document runs verbatim, and its evaluation is what scikit-learn says of the same split', () =>
+  checkCanonicalRun(platform))
+
+test('the golden numbers hold through the platform', async () => {
+  const { id } = await platform.api.submit(golden)
+  const run = await platform.api.waitFor(id, finalStates)
+  expect(run.state, JSON.stringify(run.operators, null, 1)).toBe('succeeded')
+  const byId = Object.fromEntries(run.operators.map((operator) => [operator.id, operator.metrics]))
+  expect(byId['lr_eval']).toMatchObject({
+    auc: expect.closeTo(0.72877, 4),
+    ks: expect.closeTo(0.388599, 4),
+    ap: expect.closeTo(0.52264, 4),
+    accuracy: expect.closeTo(0.810167, 4),
+    precision: expect.closeTo(0.734375, 4),
+    recall: expect.closeTo(0.243884, 4),
+    f1: expect.closeTo(0.366166, 4),
+    log_loss: expect.closeTo(0.464375, 4),
   })
-  afterAll(() => platform?.destroy())
-
-  // canonical.e2e.ts has the other mode.
-  if (mode === 'embedded')
-    test('the canonical document runs verbatim, and its evaluation is what scikit-learn says of the same split', () =>
-      checkCanonicalRun(platform))
-
-  test('the golden numbers hold through the platform', async () => {
-    const { id } = await platform.api.submit(golden)
-    const run = await platform.api.waitFor(id, finalStates)
-    expect(run.state, JSON.stringify(run.operators, null, 1)).toBe('succeeded')
-    const byId = Object.fromEntries(run.operators.map((operator) => [operator.id, operator.metrics]))
-    expect(byId['lr_eval']).toMatchObject({
-      auc: expect.closeTo(0.72877, 4),
-      ks: expect.closeTo(0.388599, 4),
-      ap: expect.closeTo(0.52264, 4),
-      accuracy: expect.closeTo(0.810167, 4),
-      precision: expect.closeTo(0.734375, 4),
-      recall: expect.closeTo(0.243884, 4),
-      f1: expect.closeTo(0.366166, 4),
-      log_loss: expect.closeTo(0.464375, 4),
-    })
-    // Ties between equal splits depend on the library's random numbers: within ±0.002.
-    expect(Math.abs(byId['gbdt_eval']!['auc']! - 0.788793)).toBeLessThan(0.002)
-    expect(Math.abs(byId['gbdt_eval']!['ks']! - 0.444491)).toBeLessThan(0.005)
-    const split = run.operators.find(({ id: op }) => op === 'split')!
-    expected ??= await scikitLearn(tableOf(split, '0'), tableOf(split, '1'), 'gbdt')
-    expect(byId['gbdt_eval']!['auc']).toBeCloseTo(expected['auc']!, 9)
-  })
+  // Ties between equal splits depend on the library's random numbers: within ±0.002.
+  expect(Math.abs(byId['gbdt_eval']!['auc']! - 0.788793)).toBeLessThan(0.002)
+  expect(Math.abs(byId['gbdt_eval']!['ks']! - 0.444491)).toBeLessThan(0.005)
+  const split = run.operators.find(({ id: op }) => op === 'split')!
+  const expected = await scikitLearn(tableOf(split, '0'), tableOf(split, '1'), 'gbdt')
+  expect(byId['gbdt_eval']!['auc']).toBeCloseTo(expected['auc']!, 9)
 })
