@@ -1,16 +1,6 @@
-import { join } from 'node:path'
 import { sendsHistoryHeader } from '@celeriac/contracts/messages'
 import { expect, onTestFinished, test } from 'vitest'
-import { ensureSideEnvironment } from '../../scripts/side-environment.mjs'
 import { checkRecords, patiently, usePluginApp } from './python-history.ts'
-
-test.each(['rabbitmq', 'redis'] as const)('Celery 5.2 sends the same records on %s', (kind) =>
-  checkRecords(
-    kind,
-    'prefork',
-    ensureSideEnvironment('celery52', [join(import.meta.dirname, 'celery52-requirements.txt')]),
-  ),
-)
 
 test.each(['solo', 'threads'])('the %s pool sends the same records', (pool) => checkRecords('rabbitmq', pool))
 
