@@ -78,16 +78,21 @@ async function start(
     markOf,
     executions,
     applications: (operator: string) => executions(operator).map(([application]) => application),
-    begun: async (operator: string, times = 1) => {
+    begun: async (operator: string) => {
       const isOver = async () => (await platform.api.run(id)).finished_at !== null
-      await expect.poll(async () => executions(operator).length >= times || isOver(), patience).toBe(true)
-      expect(executions(operator), JSON.stringify(await platform.api.run(id))).toHaveLength(times)
+      await expect.poll(async () => executions(operator).length > 0 || isOver(), patience).toBe(true)
+      expect(executions(operator), JSON.stringify(await platform.api.run(id))).toHaveLength(1)
     },
     open: (operator: string) => writeFile(`${markOf(operator)}.open`, ''),
     log: async (operator: string) =>
       (await platform.api.request('GET', `/api/v1/runs/${id}/operators/${operator}/logs`)).text(),
     end: async () => (await platform.api.waitFor(id, finalStates, patience.timeout)).operators,
   }
+}
+
+async function countDrivers(): Promise<number> {
+  const { activedrivers, completeddrivers } = await cluster.state()
+  return activedrivers.length + completeddrivers.length
 }
 
 const isIdle = async (): Promise<boolean> => (await cluster.state()).activedrivers.length === 0
@@ -118,32 +123,8 @@ test('branches share one application but no session, and a dead worker repeats n
   await expect.poll(isIdle, patience).toBe(true)
 })
 
-test('when the driver is killed, finished operators stay finished and the others share a new application', async () => {
-  const run = await start(
-    'driver',
-    { a: ['b'], b: ['c'] },
-    {
-      a: 'return spark.range(6)',
-      b: 'wait_for_gate()\nreturn inputs[0].limit(4)',
-      c: 'return inputs[0].limit(2)',
-    },
-    { b: { retries: { max: 1 } } },
-  )
-  await run.begun('b')
-  process.kill(Number(run.executions('b')[0]![1]), 'SIGKILL')
-  await run.begun('b', 2)
-  await run.open('b')
-  expect(await run.end()).toMatchObject([
-    { state: 'succeeded', attempt: 1 },
-    { state: 'succeeded', attempt: 2, attempts: [{ error: { code: 'TASK_PROCESS_DIED' } }] },
-    { state: 'succeeded', attempt: 1, metrics: { rows: 2 } },
-  ])
-  const [first, second] = run.applications('b')
-  expect(second).not.toBe(first)
-  expect([run.applications('a'), run.applications('c')]).toEqual([[first], [second]])
-})
-
-test('when the driver is killed during an append, the retry writes every row once', async () => {
+test('when the driver is killed during an append, one new application does the rest and writes every row once', async () => {
+  const before = await countDrivers()
   const path = join(exportsDir, 'scores')
   const count = `rows = spark.read.parquet(${JSON.stringify(path)})
 assert rows.count() == rows.distinct().count()
@@ -151,8 +132,8 @@ return rows`
   const write = { path, mode: 'append', partition_by: ['part'] }
   const run = await start(
     'append',
-    { a: ['b'] },
-    { a: 'return spark.range(100000).selectExpr("id", "id % 100 AS part")', b: '' },
+    { a: ['b'], b: ['c'] },
+    { a: 'return spark.range(100000).selectExpr("id", "id % 100 AS part")', b: '', c: count },
     { b: { algo_name: 'spark_write', params: write, retries: { max: 1 } } },
   )
   const listFiles = () => readdirSync(exportsDir, { recursive: true, encoding: 'utf8' })
@@ -162,9 +143,11 @@ return rows`
   expect(await run.end()).toMatchObject([
     { state: 'succeeded', attempt: 1 },
     { state: 'succeeded', attempt: 2, attempts: [{ error: { code: 'TASK_PROCESS_DIED' } }] },
+    { state: 'succeeded', attempt: 1, metrics: { rows: 100_000 } },
   ])
-  const reader = await start('count', {}, { a: count })
-  expect(await reader.end()).toMatchObject([{ state: 'succeeded', metrics: { rows: 100_000 } }])
+  expect(['a', 'c'].map((id) => run.executions(id).length)).toEqual([1, 1])
+  expect(run.applications('c')).not.toEqual(run.applications('a'))
+  expect(await countDrivers()).toBe(before + 2)
   expect(listFiles().filter((name) => name.includes('celeriac_stage_'))).toEqual([])
 })
 
