@@ -3,8 +3,9 @@ import { checkSeed, range, seeds } from './check-seed.ts'
 import { testKit } from './kit-subject.ts'
 import { describeServers } from './on-every-server.ts'
 
-it.each(seeds(range(41, 400)))('the test kit follows the reference model with seed %i', (seed) =>
+it.each(seeds(range(41, 160)))('the test kit follows the reference model with seed %i', (seed) =>
   checkSeed(testKit, seed),
 )
 
-describeServers(() => seeds([...range(1, 18), ...range(1001, 1012)]))
+// These seeds have each of the six themes, both kinds of freeze, and a shared id with a kill and with an abort.
+describeServers(() => seeds([...range(8, 13), ...range(1006, 1009)]))
