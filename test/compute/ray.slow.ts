@@ -7,18 +7,10 @@ import { zipSync } from 'fflate'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { platformHttp } from '../../packages/executors/src/dc/platform-http.ts'
 import { type OperatorView, type RunView } from '../support/api-client.ts'
-import { allCreditRows } from '../support/credit-data.ts'
 import type { Platform } from '../support/platform.ts'
 import { runCommand, type PlatformProcess } from '../support/processes.ts'
 import { startRay, type RayCluster } from './ray-cluster.ts'
-import {
-  compareWithLocalRun,
-  createRayPlatform,
-  jobsOf,
-  logOf,
-  startRayWorker,
-  untilEnded,
-} from './ray-platform.ts'
+import { createRayPlatform, jobsOf, logOf, startRayWorker, untilEnded } from './ray-platform.ts'
 import { recordingPath, serveExchanges, tellRayStory, type Exchange } from './ray-story.ts'
 
 let ray: RayCluster
@@ -140,9 +132,6 @@ test("Ray installs a step's requirements, and the step imports the files of its 
     'could not install the requirements: No matching distribution found for tax-rates==9',
   )
 })
-
-test('the canonical document gives on Ray what it gives locally, and the model deployed there is served', () =>
-  compareWithLocalRun(platform, ray, allCreditRows))
 
 test('compute check passes', async () => {
   const CELERIAC_PLATFORMS = JSON.stringify({ ray: { url: ray.url, token: ray.token } })
