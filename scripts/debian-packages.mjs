@@ -20,6 +20,7 @@ export function tryToInstall(packages, log = console.error) {
  */
 export function unpackPackages(packages, folder) {
   mkdirSync(dirname(folder), { recursive: true })
+  const isBroken = existsSync(folder)
   const draft = mkdtempSync(`${folder}-`)
   try {
     const isRoot = process.getuid?.() === 0
@@ -34,8 +35,9 @@ export function unpackPackages(packages, folder) {
       const unpacked = run('dpkg-deb', ['--extract', join(draft, file), join(draft, 'package')])
       if (unpacked !== null) return unpacked
     }
-    rmSync(folder, { recursive: true, force: true })
-    renameSync(join(draft, 'package'), folder)
+    // A folder that appeared during the download belongs to the winner, whose programs may be running.
+    if (isBroken) rmSync(folder, { recursive: true, force: true })
+    if (!existsSync(folder)) renameSync(join(draft, 'package'), folder)
     return null
   } catch (error) {
     return error.message
