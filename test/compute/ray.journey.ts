@@ -1,4 +1,4 @@
-/** One short run on a real Ray head. ray.slow.ts has the faults, and all rows. */
+/** One short run on a real Ray head. ray.slow.ts has the faults. */
 import { afterAll, beforeAll, test } from 'vitest'
 import type { Platform } from '../support/platform.ts'
 import { startRay, type RayCluster } from './ray-cluster.ts'

@@ -6,7 +6,8 @@ import { ServiceProcess } from '../support/own-service.ts'
 import { freePort } from '../support/processes.ts'
 
 /** A JVM that lives for seconds starts a third sooner with these. */
-const QUICK_JVM = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+const QUICK_JVM =
+  '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote'
 
 /** Properties for small jobs on one machine. */
 export const smallJobConf: Readonly<Record<string, string>> = {
