@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { TcpProxy } from '@celeriac/testkit'
 import { ApiClient } from './api-client.ts'
+import { settleAll, undoOnFailure } from './clean-up.ts'
 import type { OwnMinio } from './own-minio.ts'
 import { OwnPostgres } from './own-postgres.ts'
 import { OwnRabbit, type OwnRabbitOptions } from './own-rabbit.ts'
@@ -23,6 +24,7 @@ export class Member {
   readonly proxies: ReadonlyMap<Service, TcpProxy>
   readonly #start: () => PlatformProcess
   readonly #lives: PlatformProcess[]
+  #isStopped = false
 
   constructor(
     name: string,
@@ -94,13 +96,13 @@ export class Member {
         const { status, body } = await this.readiness()
         if (status !== 200) throw new Error(`readyz answers ${status} ${body}`)
       },
-      { timeoutMs },
+      { timeoutMs, isOver: () => this.#isStopped },
     ).then(() => null)
     try {
       for (;;) {
         const ended = await Promise.race([answer, this.process.exited])
         if (ended === null) return
-        if (ended.code !== serviceIsAway || performance.now() >= giveUpAt)
+        if (this.#isStopped || ended.code !== serviceIsAway || performance.now() >= giveUpAt)
           throw new Error(`${this.name} has ended with code ${ended.code}`)
         this.startAgain()
       }
@@ -110,6 +112,7 @@ export class Member {
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true
     for (const proxy of this.proxies.values()) proxy.resume()
     await this.process.stop()
     for (const proxy of this.proxies.values()) await proxy.close()
@@ -154,21 +157,23 @@ export class Fleet {
     const { schedulers = 2, workers = 2 } = options
     // Schedulers probe the event queues every second. Counts that are whole seconds apart could each catch a probe.
     const rabbitOptions = { quorumTickMs: 2_300, ...options.rabbit }
-    const [rabbit, postgres] = await Promise.all([OwnRabbit.start(rabbitOptions), OwnPostgres.start()])
-    const services = { amqpUrl: rabbit.url, databaseUrl: postgres.url }
-    const platform = await Platform.create('distributed', { services }).catch(async (error: unknown) => {
-      await Promise.all([rabbit.destroy(), postgres.destroy()])
-      throw error
-    })
-    const fleet = new Fleet(platform, rabbit, postgres, options)
-    try {
-      for (let index = 0; index < schedulers; index++) await fleet.add('scheduler')
-      for (let index = 0; index < workers; index++) await fleet.add('worker')
-      await Promise.all(fleet.members.map((member) => member.ready()))
-    } catch (error) {
-      await fleet.destroy()
-      throw error
-    }
+    const servers = [OwnRabbit.start(rabbitOptions), OwnPostgres.start()] as const
+    const fleet = await undoOnFailure(
+      async () => {
+        const [rabbit, postgres] = await Promise.all(servers)
+        const services = { amqpUrl: rabbit.url, databaseUrl: postgres.url }
+        return new Fleet(await Platform.create('distributed', { services }), rabbit, postgres, options)
+      },
+      () => Promise.allSettled(servers.map(async (server) => (await server).destroy())),
+    )
+    await undoOnFailure(
+      async () => {
+        for (let index = 0; index < schedulers; index++) await fleet.add('scheduler')
+        for (let index = 0; index < workers; index++) await fleet.add('worker')
+        await Promise.all(fleet.members.map((member) => member.ready()))
+      },
+      () => fleet.destroy(),
+    )
     return fleet
   }
 
@@ -192,13 +197,13 @@ export class Fleet {
   async add(role: Role, env: Readonly<Record<string, string>> = {}): Promise<Member> {
     const peers = this.members.filter((member) => member.role === role)
     const name = `${role}${peers.length + 1}`
+    const storage = await this.#prepareStorage(name)
     const port = await freePort()
     const broker = await TcpProxy.before(this.rabbit.url)
     const database = await TcpProxy.before(this.postgres.url)
     const proxies = new Map<Service, TcpProxy>([['broker', broker.proxy]])
     if (role === 'scheduler') proxies.set('database', database.proxy)
     else await database.proxy.close()
-    const storage = await this.#prepareStorage(name)
     const start = (): PlatformProcess =>
       new PlatformProcess(
         role === 'scheduler'
@@ -247,8 +252,10 @@ export class Fleet {
   }
 
   async destroy(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.stop()))
-    await Promise.all([this.rabbit.destroy(), this.postgres.destroy()])
-    await this.platform.destroy()
+    try {
+      await settleAll(this.members.map((member) => member.stop()))
+    } finally {
+      await settleAll([this.rabbit.destroy(), this.postgres.destroy(), this.platform.destroy()])
+    }
   }
 }

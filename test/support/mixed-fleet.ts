@@ -7,6 +7,7 @@ import { useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { randomUUID } from 'node:crypto'
 import { StockCelery, type BrokerKind } from '../interop/stock-celery.ts'
 import { tasksModule } from '../interop/support/celeriac-worker.ts'
+import { undoOnFailure } from './clean-up.ts'
 import { Platform } from './platform.ts'
 import { until } from './until.ts'
 
@@ -17,11 +18,12 @@ export type MixedFleet = Awaited<ReturnType<typeof startMixedFleet>>
  * workers. `queues` are the names, without the prefix, that they may create.
  */
 export async function startMixedFleet(kind: BrokerKind, queues: readonly string[]) {
-  const [platform, redis, rabbit] = await Promise.all([
-    Platform.create('distributed'),
-    useTestRedis(),
-    useTestRabbit(),
-  ])
+  const parts = [Platform.create('distributed'), useTestRedis(), useTestRabbit()] as const
+  const removeParts = () =>
+    Promise.allSettled(
+      parts.map((part) => part.then((made) => ('destroy' in made ? made.destroy() : made.close()))),
+    )
+  const [platform, redis, rabbit] = await undoOnFailure(() => Promise.all(parts), removeParts)
   const { topology } = platform
   const { prefix } = topology
   const isRedis = kind === 'redis'
@@ -40,7 +42,7 @@ export async function startMixedFleet(kind: BrokerKind, queues: readonly string[
     }),
   }
   const startScheduler = () => platform.startScheduler(isRedis ? { CELERIAC_TASK_BROKER_URL: url } : {})
-  await startScheduler()
+  await undoOnFailure(startScheduler, removeParts)
   const broker: Broker = createBroker({
     url,
     topology: isRedis
@@ -49,7 +51,10 @@ export async function startMixedFleet(kind: BrokerKind, queues: readonly string[
     name: 'test',
     logger: silentLogger(),
   })
-  await broker.start()
+  await undoOnFailure(
+    () => broker.start(),
+    () => broker.stop().then(removeParts, removeParts),
+  )
   const app = new Celeriac({ broker: url, prefix, backend: 'disabled://', delayQueueType: 'classic' })
   const pythonWorkers: StockCelery[] = []
   const connect = (token = 'test-token') => createClient({ server: platform.api.url, token })

@@ -3,6 +3,7 @@ import { chmod, copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { undoOnFailure } from './clean-up.ts'
 import { accountOf, probePort, ServiceProcess } from './own-service.ts'
 import { freePort, root } from './processes.ts'
 
@@ -45,12 +46,13 @@ default_pool_size = ${mode === 'session' ? 20 : 4}
     logFile: at('log'),
     ...(account && { account }),
   })
-  await pooler.until(() => probePort(port))
+  const destroy = async (): Promise<void> => {
+    await pooler.end('SIGQUIT')
+    await rm(directory, { recursive: true, force: true })
+  }
+  await undoOnFailure(() => pooler.until(() => probePort(port)), destroy)
   return {
     through: (url) => Object.assign(new URL(url), { host: `127.0.0.1:${port}` }).href,
-    destroy: async () => {
-      await pooler.end('SIGQUIT')
-      await rm(directory, { recursive: true, force: true })
-    },
+    destroy,
   }
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
+import { undoOnFailure } from './clean-up.ts'
 import { accountOf, requireProgram, ServiceProcess } from './own-service.ts'
 import { freePort } from './processes.ts'
 
@@ -83,12 +84,15 @@ export class OwnPostgres {
     const account = process.getuid?.() === 0 ? accountOf('postgres', 'nobody') : undefined
     if (account) await chown(directory, account.uid, account.gid)
     const args = ['-D', join(directory, 'data'), '--no-sync', ...flags]
-    await run(requireProgram(program, 'PostgreSQL'), args, { ...account, cwd: directory })
+    await undoOnFailure(
+      () => run(requireProgram(program, 'PostgreSQL'), args, { ...account, cwd: directory }),
+      () => rm(directory, { recursive: true, force: true }),
+    )
     const postgres = new OwnPostgres(directory, await freePort(), account, settings)
-    await postgres.#untilUp().catch(async (error: unknown) => {
-      await postgres.destroy()
-      throw error
-    })
+    await undoOnFailure(
+      () => postgres.#untilUp(),
+      () => postgres.destroy(),
+    )
     return postgres
   }
 
@@ -144,7 +148,8 @@ export class OwnPostgres {
 
   /** Ends it and removes its data. */
   async destroy(): Promise<void> {
-    if (this.isRunning) await this.thaw()
+    // pgrep fails if the server has no children yet.
+    if (this.isRunning) await this.thaw().catch(() => undefined)
     await this.stop('immediate')
     await rm(this.#directory, { recursive: true, force: true })
   }

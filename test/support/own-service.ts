@@ -1,7 +1,7 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { openSync, closeSync, readFileSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { appendFile, readFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -65,7 +65,10 @@ export class ServiceProcess {
     })
     closeSync(log)
     running.add(this.child)
-    this.exited = once(this.child, 'exit').then(() => void running.delete(this.child))
+    // A program that cannot be started has ended too, so that its files can still be removed.
+    this.exited = once(this.child, 'exit')
+      .catch((error: unknown) => appendFile(logFile, String(error)))
+      .then(() => void running.delete(this.child))
   }
 
   get pid(): number {
@@ -83,7 +86,7 @@ export class ServiceProcess {
       throw new Error('the server ended')
     })
     try {
-      await Promise.race([until(probe, { intervalMs: 50 }), died])
+      await Promise.race([until(probe, { intervalMs: 50, isOver: () => !this.isRunning }), died])
     } catch (error) {
       throw new Error(`not up: ${await readFile(this.#logFile, 'utf8')}`, { cause: error })
     }

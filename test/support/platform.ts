@@ -9,6 +9,7 @@ import { copyEmbeddedDatabase, needs, testAmqpUrl, testDatabaseUrl, uniqueName }
 import amqp from 'amqplib'
 import pg from 'pg'
 import { ApiClient } from './api-client.ts'
+import { settleAll, undoOnFailure } from './clean-up.ts'
 import { freePort, PlatformProcess, runCommand } from './processes.ts'
 import { until } from './until.ts'
 
@@ -83,13 +84,16 @@ export class Platform {
     const dataDir = await mkdtemp(join(tmpdir(), 'celeriac-'))
     await mkdir(scratchOf(dataDir))
     const platform = new Platform(mode, dataDir, `t${randomBytes(4).toString('hex')}`, options)
-    if (mode === 'distributed') {
-      await withDatabase(platform.#services.databaseUrl, (client) =>
-        client.query(`CREATE DATABASE ${platform.#database}`),
-      )
-      // What `celeriac migrate` does, without a process: json-output.slow.ts and images.slow.ts run the command.
-      await migrate({ url: platform.databaseUrl })
-    } else if (options.isNew !== true) await copyEmbeddedDatabase(join(dataDir, 'pglite'))
+    const createDatabase = async (): Promise<void> => {
+      if (mode === 'distributed') {
+        await withDatabase(platform.#services.databaseUrl, (client) =>
+          client.query(`CREATE DATABASE ${platform.#database}`),
+        )
+        // What `celeriac migrate` does, without a process: json-output.slow.ts and images.slow.ts run the command.
+        await migrate({ url: platform.databaseUrl })
+      } else if (options.isNew !== true) await copyEmbeddedDatabase(join(dataDir, 'pglite'))
+    }
+    await undoOnFailure(createDatabase, () => platform.destroy())
     return platform
   }
 
@@ -124,7 +128,7 @@ export class Platform {
     return new ApiClient(scheduler.url, 'test-token')
   }
 
-  /** Everything in one process (embedded), or these numbers of schedulers and workers. */
+  /** Everything in one process (embedded), or these numbers of schedulers and workers. A failure destroys the platform. */
   async start({
     schedulers = 1,
     workers = 1,
@@ -137,12 +141,15 @@ export class Platform {
     /** More arguments of the process (embedded only). */
     readonly args?: readonly string[]
   } = {}): Promise<this> {
-    if (this.mode === 'embedded')
-      await this.#startServer(['standalone', '--concurrency', String(concurrency), ...args])
-    else {
-      await Promise.all(Array.from({ length: schedulers }, () => this.startScheduler()))
-      await Promise.all(Array.from({ length: workers }, () => this.startWorker(concurrency)))
+    const startProcesses = async (): Promise<void> => {
+      if (this.mode === 'embedded')
+        await this.#startServer(['standalone', '--concurrency', String(concurrency), ...args])
+      else {
+        await settleAll(Array.from({ length: schedulers }, () => this.startScheduler()))
+        await settleAll(Array.from({ length: workers }, () => this.startWorker(concurrency)))
+      }
     }
+    await undoOnFailure(startProcesses, () => this.destroy())
     return this
   }
 
@@ -248,7 +255,7 @@ async function untilReady(process: PlatformProcess, url: string): Promise<void> 
     throw new Error('the process ended')
   })
   try {
-    await Promise.race([until(check), died])
+    await Promise.race([until(check, { isOver: () => !process.isRunning }), died])
   } catch (error) {
     // Or it would go on beside what other tests start under its name.
     await process.stop('SIGKILL')

@@ -10,7 +10,13 @@ export async function until<T>(
   {
     timeoutMs = 180_000,
     intervalMs,
-  }: { readonly timeoutMs?: number; readonly intervalMs?: number | undefined } = {},
+    isOver,
+  }: {
+    readonly timeoutMs?: number
+    readonly intervalMs?: number | undefined
+    /** Ends the wait early, because its timer would keep the process alive. */
+    readonly isOver?: () => boolean
+  } = {},
 ): Promise<T> {
   const startedAt = performance.now()
   for (;;) {
@@ -18,7 +24,7 @@ export async function until<T>(
       return await ask()
     } catch (error) {
       const waitedMs = performance.now() - startedAt
-      if (waitedMs >= timeoutMs) throw error
+      if (waitedMs >= timeoutMs || isOver?.() === true) throw error
       await delay(intervalMs ?? Math.min(100 + waitedMs / 4, 1_000))
     }
   }
