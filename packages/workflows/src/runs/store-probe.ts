@@ -3,6 +3,7 @@ import { within } from '@celeriac/runtime'
 
 /** How long the database may take to answer `select`. A load balancer waits about as long. */
 const patienceMs = 1_000
+const patienceStepMs = 100
 const freshMs = 500
 /** A ping that hangs is not waited for by those that follow; a connection made later may work. */
 const mostPings = 3
@@ -28,15 +29,21 @@ export class StoreProbe {
     this.#deps = deps
   }
 
-  /** `ok`, or what is wrong. Never rejects, and answers within a second. */
+  /** `ok`, or what is wrong. Never rejects, and answers within a second unless this process stalls. */
   async check(): Promise<string> {
-    const now = this.#deps.clock.now()
+    const { clock } = this.#deps
+    const now = clock.now()
     if (this.#last !== null && this.#last.report === 'ok' && now - this.#last.at < freshMs) return 'ok'
-    const newest = this.#pings.at(-1)
-    if (newest === undefined || (now - newest.startedAt >= nextPingMs && this.#pings.length < mostPings))
-      this.#ping(now)
-    const answer = Promise.race(this.#pings.map(({ done }) => done))
-    return (await within(patienceMs, answer, this.#deps.clock)) ?? noAnswer
+    const patience = startPatience(clock)
+    const ask = (): Promise<string> => Promise.race([this.#joinPings(), patience.ended])
+    try {
+      const report = await ask()
+      // Only a stall lets a failure arrive this late, and the driver's own time limit may have passed during it.
+      const isDoubtful = report !== 'ok' && report !== noAnswer && clock.now() - now > patienceMs
+      return isDoubtful ? await ask() : report
+    } finally {
+      patience.cancel()
+    }
   }
 
   /** Throws STORE_UNAVAILABLE unless the database answers and takes writes. */
@@ -61,6 +68,14 @@ export class StoreProbe {
     }
   }
 
+  #joinPings(): Promise<string> {
+    const now = this.#deps.clock.now()
+    const newest = this.#pings.at(-1)
+    if (newest === undefined || (now - newest.startedAt >= nextPingMs && this.#pings.length < mostPings))
+      this.#ping(now)
+    return Promise.race(this.#pings.map(({ done }) => done))
+  }
+
   #ping(startedAt: Instant): void {
     const { store, clock } = this.#deps
     const done = store.ping().then(
@@ -74,6 +89,22 @@ export class StoreProbe {
       this.#last = { report, at: clock.now() }
     })
   }
+}
+
+/**
+ * Counts the wait in steps, so that a stall of this process costs only one. Node.js runs overdue timers before it reads
+ * its sockets, so a single timer would blame a database whose answer has already arrived.
+ */
+function startPatience(clock: Clock): { readonly ended: Promise<string>; readonly cancel: () => void } {
+  let cancelStep: () => void
+  const ended = new Promise<string>((resolve) => {
+    const wait = (leftMs: number): void => {
+      if (leftMs <= 0) resolve(noAnswer)
+      else cancelStep = clock.after(patienceStepMs, () => wait(leftMs - patienceStepMs))
+    }
+    wait(patienceMs)
+  })
+  return { ended, cancel: () => cancelStep() }
 }
 
 /** A statement that is on its way may still be carried out when the database comes back. */

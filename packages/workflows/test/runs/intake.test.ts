@@ -112,3 +112,23 @@ test('what the work itself throws is thrown', async () => {
   const { intake } = setup()
   await expect(intake.take(() => Promise.reject(down))).rejects.toBe(down)
 })
+
+/** After a stall, Node.js runs each overdue timer once, and only then reads its sockets. */
+function stall(clock: FakeClock, ms: number): void {
+  const after = vi.spyOn(clock, 'after').mockReturnValue(() => {})
+  clock.advance(ms)
+  const timers = after.mock.calls.slice()
+  after.mockRestore()
+  for (const timer of timers) clock.after(...timer)
+}
+
+test.each([
+  ['the answer has not been read yet', 1_100, () => {}],
+  ['the driver has timed the ping out', 2_000, () => Promise.reject(new Error('Query read timeout'))],
+])('a stall of the scheduler itself refuses no work, although %s', async (_, ms, answer) => {
+  const { intake, store, clock } = setup()
+  store.ping.mockReturnValueOnce(new Promise((resolve) => setImmediate(resolve)).then(answer))
+  const work = intake.take(async () => 'done')
+  stall(clock, ms)
+  expect(await work).toBe('done')
+})
