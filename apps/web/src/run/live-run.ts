@@ -1,9 +1,9 @@
 import { pause, withEvents, type ApiRequest } from '@celeriac/client'
 import type { RunEventView, RunView } from '@celeriac/contracts/http'
-import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { keepPreviousData, queryOptions, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { api, requests, type ApiError } from '../api/client.ts'
-import { keyOf, queryClient, readQuery, useRead } from '../api/queries.ts'
+import { api, requests, ApiError } from '../api/client.ts'
+import { keyOf, queryClient, readQuery } from '../api/queries.ts'
 import { useMay } from '../api/session.ts'
 import { OperatorStates } from '../graph/operator-states.ts'
 import { useIsVisible } from '../ui/visible.ts'
@@ -17,9 +17,20 @@ const drawEveryMs = 200
 /** What events leave out is read this often at most; a large run is a large answer. */
 const readEveryMs = (operators: number): number => 1_500 + operators * 5
 
+const isTransient = (error: unknown): boolean =>
+  error instanceof ApiError && (error.status === 0 || error.status >= 500)
+
+/** A failed read is repeated, because no event follows the end of a run to ask for another. */
+export const runQuery = (id: string) =>
+  queryOptions<RunView, ApiError>({
+    ...readQuery(requests.getRun(id)),
+    placeholderData: keepPreviousData,
+    refetchInterval: ({ state }) => (isTransient(state.error) ? 5_000 : false),
+  })
+
 /** A run that stays up to date while somebody looks at it. */
 export function useLiveRun(id: string) {
-  const run = useRead(requests.getRun(id))
+  const run = useQuery(runQuery(id))
   const isVisible = useIsVisible()
   // A stream that was refused for want of a session begins again with the next one.
   const isSignedIn = useMay('viewer')
@@ -70,12 +81,17 @@ export function keepUpToDate(id: string, signal: AbortSignal): void {
     isReading = true
     await pause(Math.min(thenWaitMs, 300), signal)
     sinceRead = []
-    const fresh = await api.getRun(id, { signal }).catch(() => null)
-    if (fresh !== null && !signal.aborted) show(withEvents(fresh, sinceRead))
+    let mustRetry = false
+    try {
+      const fresh = await api.getRun(id, { signal })
+      if (!signal.aborted) show(withEvents(fresh, sinceRead))
+    } catch (error) {
+      mustRetry = isTransient(error)
+    }
     await pause(thenWaitMs, signal)
     isReading = false
     // The answer lacks the outputs of operators that ended after the request.
-    if (!signal.aborted && saysMoreNow(sinceRead)) void read(thenWaitMs)
+    if (!signal.aborted && (mustRetry || saysMoreNow(sinceRead))) void read(thenWaitMs)
   }
   const onEvent = (event: RunEventView): void => {
     waiting.push(event)

@@ -1,7 +1,8 @@
-import { afterEach, expect, test, vi } from 'vitest'
-import { api } from '../../src/api/client.ts'
+import { environmentManager, QueryObserver } from '@tanstack/react-query'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
+import { api, ApiError } from '../../src/api/client.ts'
 import { queryClient } from '../../src/api/queries.ts'
-import { keepUpToDate, runKey } from '../../src/run/live-run.ts'
+import { keepUpToDate, runKey, runQuery } from '../../src/run/live-run.ts'
 
 const running = { id: 'r', state: 'running', operators: [{ id: 'fit', state: 'running', outputs: {} }] }
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
@@ -63,4 +64,39 @@ test.each([
   await vi.advanceTimersByTimeAsync(60_000)
   expect(queryClient.getQueryData(runKey('r'))).toMatchObject(stored)
   expect(getRun).toHaveBeenCalledTimes(2)
+})
+
+const withOutputs = { ...running, operators: [{ id: 'fit', state: 'succeeded', outputs: { 0: 'table' } }] }
+
+test.each([
+  [503, 2],
+  [404, 1],
+])('if the read of new outputs fails with %i, there are %i reads', async (status, reads) => {
+  vi.useFakeTimers()
+  const getRun = vi.spyOn(api, 'getRun').mockResolvedValue(withOutputs)
+  getRun.mockRejectedValueOnce(new ApiError(status, {}))
+  vi.spyOn(api, 'watchRun').mockImplementation(async function* () {
+    yield { event: 'operator', data: { id: 'fit', state: 'succeeded', error: null } }
+    await sleep(3_600_000)
+  })
+  queryClient.setQueryData(runKey('r'), running)
+  keepUpToDate('r', new AbortController().signal)
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(getRun).toHaveBeenCalledTimes(reads)
+})
+
+test('the last read of a run is repeated until the server is back', async () => {
+  vi.useFakeTimers()
+  // Outside a browser, queries would set no timers.
+  environmentManager.setIsServer(() => false)
+  onTestFinished(() => environmentManager.setIsServer(() => true))
+  const send = vi.spyOn(api, 'send').mockRejectedValue(new ApiError(503, {}))
+  queryClient.setQueryData(runKey('r'), running)
+  onTestFinished(new QueryObserver(queryClient, runQuery('r')).subscribe(() => {}))
+  void queryClient.invalidateQueries({ queryKey: runKey('r') })
+  await vi.advanceTimersByTimeAsync(60_000)
+  send.mockClear().mockResolvedValue(withOutputs)
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(queryClient.getQueryData(runKey('r'))).toEqual(withOutputs)
+  expect(send).toHaveBeenCalledOnce()
 })
