@@ -29,7 +29,8 @@ export async function cacheOldData(api: ApiClient, old: Version): Promise<void> 
   const first = await runWithScheduling(api)
   const second = await runWithScheduling(api)
   const readReuse = async (id: string) => (await api.json('GET', `/api/v1/runs/${id}`)).operators[0].reuse
-  // Until the version number changes, the entry that the latest release has stored can still be valid.
-  const origin = readNumber(old) === readNumber(thisVersion) ? (await readReuse(first)).run : undefined
-  deepStrictEqual(await readReuse(second), { kind: 'hit', run: origin ?? first })
+  // An old entry is valid until the Python package changes, as it does with each version number. A miss can name a run too.
+  const { kind, run } = await readReuse(first)
+  const isOldEntry = kind === 'hit' && readNumber(old) === readNumber(thisVersion)
+  deepStrictEqual(await readReuse(second), { kind: 'hit', run: isOldEntry ? run : first })
 }
