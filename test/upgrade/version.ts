@@ -55,7 +55,8 @@ export function oldVersion(ref: string, log: (line: string) => void): Version {
     run('npm', ['ci', '--no-audit', '--no-fund', '--prefer-offline'], folder)
   }
   log(`${ref}: build`)
-  run('npx', ['tsc', '-b'], folder)
+  // Only the command and its packages run here, and their types were checked before the release.
+  run('npx', ['tsc', '-b', 'apps/cli', '--noCheck'], folder)
   return { name: `old (${commit.slice(0, 7)})`, folder }
 }
 
