@@ -1,25 +1,41 @@
 // `npm run pack [-- DIRECTORY]`: the package `celeriac` as a file to install anywhere, in full, for tasks only, and as two wheels.
 // Its manifest leaves out what only a checkout needs: npm warns of a `prepare` script in every package that does not come from a registry, though it would never run here.
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  accessSync,
+  constants,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, dirname, join, resolve } from 'node:path'
-import { bundleCommonJs } from './bundle-library.mjs'
-import { writeCeleryWheel } from './celery-wheel.mjs'
+import { basename, join, resolve } from 'node:path'
+import { findFiles } from './find-files.mjs'
 import { root } from './install.mjs'
 import { npmCommand } from './system.mjs'
-import { writeTasksPackage } from './tasks-package.mjs'
-import { writeWheel } from './wheel.mjs'
 
 const destination = resolve(process.argv[2] ?? root)
+try {
+  mkdirSync(destination, { recursive: true })
+  accessSync(destination, constants.W_OK | constants.X_OK)
+} catch ({ code }) {
+  console.error(`Cannot write the packages to ${destination} (${code}); name a folder that you can write to.`)
+  process.exit(2)
+}
+
+await import('./prepack.mjs')
+// These need npm packages, which may have been installed only just now.
+const { bundleCommonJs } = await import('./bundle-library.mjs')
+const { writeCeleryWheel } = await import('./celery-wheel.mjs')
+const { writeTasksPackage } = await import('./tasks-package.mjs')
+const { writeWheel } = await import('./wheel.mjs')
+
 const scratch = mkdtempSync(join(tmpdir(), 'celeriac-pack-'))
 const directory = join(scratch, 'full')
 try {
-  const [{ files }] = npmPack(['--dry-run'], root)
-  for (const { path } of files) {
-    mkdirSync(dirname(join(directory, path)), { recursive: true })
-    cpSync(join(root, path), join(directory, path))
-  }
   const {
     private: _private,
     workspaces: _workspaces,
@@ -28,20 +44,24 @@ try {
     allowScripts: _allowScripts,
     ...manifest
   } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const patterns = ['README.md', 'LICENSE', ...manifest.files.filter((pattern) => !pattern.startsWith('!'))]
+  const copied = new Set(patterns.flatMap((pattern) => findFiles(root, pattern)))
+  for (const path of copied) cpSync(join(root, path), join(directory, path))
   for (const entry of Object.values(manifest.exports)) exportChunk(entry)
   await bundleCommonJs(directory, 'apps/cli/dist/bundles/chunks')
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   const tasksOnly = join(scratch, 'tasks')
   await writeTasksPackage(tasksOnly, manifest)
-  // It comes first, because npm leaves its archive in the same folder.
+  const full = pack(directory, `celeriac-${manifest.version}.tgz`)
+  const tasks = pack(tasksOnly, `celeriac-tasks-${manifest.version}.tgz`)
+  // npm applies the exclusions, and the wheel gets the same files.
+  for (const path of copied) if (!full.paths.has(path)) rmSync(join(directory, path))
   const wheel = writeWheel(directory, manifest, destination)
   printSize(basename(wheel.file), wheel)
   const plugins = writeCeleryWheel(manifest, destination)
   printSize(basename(plugins.file), plugins)
-  const full = pack(directory, `celeriac-${manifest.version}.tgz`)
-  const tasks = pack(tasksOnly, `celeriac-tasks-${manifest.version}.tgz`)
-  console.log(`next, in your project: npm install ${full}`)
-  console.log(`or, for tasks only:    npm install ${tasks}`)
+  console.log(`next, in your project: npm install ${full.file}`)
+  console.log(`or, for tasks only:    npm install ${tasks.file}`)
   console.log(`or, for Python:        pip install ${wheel.file}`)
   console.log(`or, beside Celery:     pip install ${plugins.file}`)
 } finally {
@@ -61,18 +81,14 @@ function exportChunk(entry) {
 
 /** npm would give both files the same name. */
 function pack(folder, name) {
-  const [{ filename, ...sizes }] = npmPack([], folder)
+  const command = npmCommand(['pack', '--json', '--ignore-scripts'])
+  const printed = execFileSync(...command, { cwd: folder, encoding: 'utf8', maxBuffer: 1 << 26 })
+  const [{ filename, files, ...sizes }] = Object.values(JSON.parse(printed))
   printSize(name, sizes)
-  cpSync(join(folder, filename), join(destination, name))
-  return join(destination, name)
-}
-
-/** `npm run pack` has run `prepack` already. */
-function npmPack(args, cwd) {
-  const command = ['pack', '--json', '--ignore-scripts', ...args]
-  return Object.values(
-    JSON.parse(execFileSync(...npmCommand(command), { cwd, encoding: 'utf8', maxBuffer: 1 << 26 })),
-  )
+  const file = join(destination, name)
+  cpSync(join(folder, filename), file)
+  rmSync(join(folder, filename))
+  return { file, paths: new Set(files.map(({ path }) => path)) }
 }
 
 function printSize(name, { size, unpackedSize, entryCount }) {
