@@ -3,7 +3,8 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { ensureOtherNodes } from '../../scripts/test/other-node.mjs'
-import { packCheckout, Projects } from './project.ts'
+import { packCheckout } from './pack-checkout.ts'
+import { Projects } from './project.ts'
 import { checkWatching, redisEnvironment } from './tasks-package.ts'
 
 const tools =
@@ -117,7 +118,7 @@ let tarballs: Awaited<ReturnType<typeof packCheckout>>
 
 beforeAll(async () => {
   projects = await Projects.create()
-  tarballs = await packCheckout(projects.directory)
+  tarballs = await packCheckout(projects)
 }, 900_000)
 
 afterAll(() => projects.remove())

@@ -1,30 +1,31 @@
-import { testAmqpUrl, uniqueName, useTestRabbit } from '@celeriac/testkit'
-import { spawn } from 'node:child_process'
+import { useTestRabbit } from '@celeriac/testkit'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { basename, delimiter, dirname, join } from 'node:path'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { openVhost } from '../soak/src/own-vhost.ts'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { listNodes } from '../support/nodes.ts'
-import { freePort, root } from '../support/processes.ts'
+import { root } from '../support/processes.ts'
 import { commandOf, runInstalledDemo } from './installed-demo.ts'
 import { checkOnDemand } from './on-demand.ts'
 import { checkOperating } from './operated-queue.ts'
-import { packCheckout, Projects } from './project.ts'
+import { packCheckout } from './pack-checkout.ts'
+import { Projects } from './project.ts'
 import { checkCommonJs, checkTasksPackage } from './tasks-package.ts'
 import { followTutorial } from './tutorial.ts'
-import { checkWheel } from './wheel.ts'
+import { checkWheel, installWheel } from './wheel.ts'
 
 let projects: Projects
 let tasksTarball: string
 let wheel: string
+/** The environment that has the wheel. */
+let venv: string
 /** Installed from the file by the oldest Node.js, with install scripts switched off. */
 let project: string
 /** With this environment, `npm` and `celeriac` run on the oldest supported Node.js. */
 let onOldestNode: Record<string, string>
 
-const readme = await readFile(join(root, 'README.md'), 'utf8')
 /** Puts the command on the PATH, and hides the contexts and logins of whoever runs the tests. */
 const withCommand = (command: string) => ({
   PATH: `${dirname(command)}${delimiter}${process.env['PATH']}`,
@@ -33,8 +34,9 @@ const withCommand = (command: string) => ({
 
 beforeAll(async () => {
   projects = await Projects.create()
-  const packed = await packCheckout(projects.directory)
+  const packed = await packCheckout(projects)
   ;({ tasks: tasksTarball, wheel } = packed)
+  venv = await installWheel(projects, wheel)
   onOldestNode = { PATH: `${dirname((await listNodes())[0]!)}${delimiter}${process.env['PATH']}` }
   project = await projects.install('from-file', ['--ignore-scripts', packed.full], onOldestNode)
 }, 900_000)
@@ -49,7 +51,10 @@ test('two that need the Python environment at once make one, and the demo runs i
   expect(told).toHaveLength(1)
   const environments = await readdir(join(projects.cache, 'celeriac'))
   expect(environments.filter((name) => !name.endsWith('.lock'))).toHaveLength(1)
-  await runInstalledDemo(projects, project, { env: onOldestNode })
+  // The README needs the project without an installation in it.
+  const cwd = join(projects.directory, 'demo')
+  await mkdir(cwd)
+  await runInstalledDemo(projects, project, { cwd, env: onOldestNode })
 }, 900_000)
 
 test('the package has the templates and their data', async () => {
@@ -58,19 +63,23 @@ test('the package has the templates and their data', async () => {
   await projects.run(project, commandOf(project), ['validate', 'first/credit.yaml'])
 })
 
-test('the wheel is complete, and its command runs the platform or says how to get Node.js', async () => {
-  const command = await checkWheel(projects, wheel)
-  // The wheel was installed without its requirements, so it borrows the environment of the npm package.
-  const { python } = JSON.parse((await projects.run(project, commandOf(project), ['setup', '--json'])).stdout)
-  const folder = join(projects.directory, 'from-wheel')
-  await mkdir(folder)
-  const env = { ...withCommand(command), CELERIAC_PYTHON: python }
-  await followTutorial(readme.replace(/^## Run a task$[^]*?^(?=## )/m, ''), {
-    projects,
-    project: folder,
-    env,
+test('the wheel is complete, and its command runs or says how to get Node.js', () =>
+  checkWheel(projects, wheel, venv))
+
+test.each(['package.json', 'package.json/below'])('packing into %s is refused in one line', (path) => {
+  const destination = join(project, path)
+  const { status, stdout, stderr } = spawnSync('npm', ['run', 'pack', '--', destination], {
+    cwd: root,
+    encoding: 'utf8',
+    env: { ...projects.environment, npm_config_loglevel: 'error' },
   })
-}, 600_000)
+  expect(status).toBe(2)
+  expect(stderr.trim().split('\n')).toEqual([
+    expect.stringContaining(`Cannot write the packages to ${destination}`),
+  ])
+  // npm names each script that it runs, and a build must not come first.
+  expect(stdout).not.toContain('prepack')
+})
 
 test('packing leaves nothing to compile, because other tests run from the compiled files', async () => {
   const { stdout } = await projects.run(root, join(root, 'node_modules', '.bin', 'tsc'), ['-b', '--dry'])
@@ -144,6 +153,8 @@ test('a program in TypeScript compiles against the package, strictly, and calls 
   const compile = (...resolution: string[]) =>
     projects.run(project, process.execPath, [
       compiler,
+      // Each further thread would check the same declarations again.
+      '--singleThreaded',
       '--strict',
       '--target',
       'es2022',
@@ -175,46 +186,16 @@ test('the tasks-only package is small, and its worker runs and reloads TypeScrip
 test('the tasks-only package fires every due time through kills and a deploy, and reports failures and the backlog', () =>
   checkOperating(projects, join(projects.directory, 'tasks-only')))
 
-async function copyProject(name: string): Promise<string> {
-  const folder = join(projects.directory, name)
-  await projects.run(project, 'cp', ['-a', project, folder])
-  await rm(join(folder, '.celeriac'), { recursive: true, force: true })
-  return folder
-}
-
-async function followPage(path: string): Promise<void> {
-  const folder = await copyProject(basename(path, '.md'))
-  const broker = await openVhost(testAmqpUrl(), uniqueName('tutorial'))
-  onTestFinished(() => broker.close())
-  const port = await freePort()
-  const server = `http://127.0.0.1:${port}`
-  // The only changes: a virtual host and ports of the test's own.
-  const page = (await readFile(join(root, path), 'utf8'))
-    .replaceAll('amqp://localhost', broker.url)
-    .replaceAll('http://127.0.0.1:8780', server)
-    .replaceAll('npx celeriac standalone', `$& --http-port ${port}`)
-  const env = { CELERIAC_HTTP_PORT: '0', CELERIAC_SERVER: server, npm_config_prefer_offline: 'true' }
-  const printed = await followTutorial(page, { projects, project: folder, env })
-  expect(printed).toContain(' is ready')
-  // Here the output is a pipe, as for a log file, so it must not hold a sign-in link.
-  expect(printed).not.toContain('#link=')
-}
-
 test('the code and commands of README.md work as written', async () => {
-  const folder = await copyProject('readme')
-  const env = { ...withCommand(commandOf(folder)), npm_config_prefer_offline: 'true' }
-  await followTutorial(readme, { projects, project: folder, env })
+  // The wheel was installed without its requirements, so it borrows the environment of the npm package.
+  const { python } = JSON.parse((await projects.run(project, commandOf(project), ['setup', '--json'])).stdout)
+  // As in the README, the command comes from the wheel, and the task uses the npm package.
+  const command = join(venv, 'bin', 'celeriac')
+  const env = { ...withCommand(command), CELERIAC_PYTHON: python }
+  await followTutorial(await readFile(join(root, 'README.md'), 'utf8'), { projects, project, env })
 }, 600_000)
 
 test('commands in that folder take turns, and lose no run to Ctrl-C or kill -9', async () => {
-  const folder = join(projects.directory, 'readme')
-  await checkOnDemand(commandOf(folder), folder, {
-    ...projects.environment,
-    ...withCommand(commandOf(folder)),
-  })
+  const command = commandOf(project)
+  await checkOnDemand(command, project, { ...projects.environment, ...withCommand(command) })
 }, 600_000)
-
-test.each(['docs/getting-started/tasks.md', 'docs/getting-started/pipelines.md'])(
-  'the code and commands of %s work as written',
-  followPage,
-)

@@ -82,8 +82,12 @@ async function operate(team: Team, { broker, prefix = '' }: CeleriacOptions): Pr
   fleet.env['VERSION'] = '2'
   for (const worker of fleet.workers.slice())
     await Promise.all([fleet.stop(worker, 'SIGTERM'), fleet.start()])
-  const deployedAt = Date.now()
+  await checkDueTimes(fleet, Date.now())
 
+  // Schedules cost processor time every second, and the rest needs none.
+  const stopWorkers = () => Promise.all(fleet.workers.map((worker) => fleet.stop(worker, 'SIGTERM')))
+  await stopWorkers()
+  await fleet.start({ VERSION: '3' })
   await checkFailures(team)
   expect(await celeriac('task', 'show', id)).toMatch(/create[^]*form|form[^]*create/)
   await celeriac('task', 'emit', 'form', '{"plan":"pro"}')
@@ -93,8 +97,7 @@ async function operate(team: Team, { broker, prefix = '' }: CeleriacOptions): Pr
   })
   expect(fleet.read('created')).toHaveLength(1)
 
-  await checkDueTimes(fleet, deployedAt)
-  await Promise.all(fleet.workers.map((worker) => fleet.stop(worker, 'SIGTERM')))
+  await stopWorkers()
   await fleet.until(async () => {
     expect(readGauges(await evaluate('return app.metrics()'))).toMatchObject({ consumers: 0, waiting: 0 })
   }, 2_000)

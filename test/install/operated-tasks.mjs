@@ -12,10 +12,10 @@ const log = (event, fields) =>
   appendFileSync(EFFECT_LOG, `${JSON.stringify({ event, pid: process.pid, at: Date.now(), ...fields })}\n`)
 
 const schedules = Array.from({ length: 10 }, (_, index) => `tick${index}`)
-for (const name of VERSION === '1' ? [...schedules, 'removed'] : schedules)
-  declareTick(name, { schedule: { every: 1 } })
+const everySecond = { schedule: { every: 1 } }
+for (const name of schedules) declareTick(name, VERSION === '3' ? {} : everySecond)
 // The task outlives its schedule, so that a stray firing would show in the log.
-if (VERSION !== '1') declareTick('removed', {})
+declareTick('removed', VERSION === '1' ? everySecond : {})
 
 function declareTick(name, declaration) {
   async function tick(_, { request }) {

@@ -1,19 +1,21 @@
 import { execFile } from 'node:child_process'
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { root } from '../support/processes.ts'
 
 const execute = promisify(execFile)
 
 /** Folders outside the checkout, as users have them: projects, and one cache for the Python environment of all. */
 export class Projects {
   readonly directory: string
+  /** All files of a test run have the same one, which the runner deletes. */
+  readonly shared: string
   readonly cache: string
 
   private constructor(directory: string) {
     this.directory = directory
+    this.shared = join(process.env['TEST_RUN_FOLDER'] || directory, 'install')
     this.cache = join(directory, 'cache')
   }
 
@@ -30,7 +32,7 @@ export class Projects {
     const project = join(this.directory, name)
     await mkdir(project)
     await writeFile(join(project, 'package.json'), '{ "private": true, "type": "module" }')
-    await this.run(project, 'npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', ...args], env)
+    await this.run(project, 'npm', ['install', ...args], env)
     return project
   }
 
@@ -59,6 +61,11 @@ export class Projects {
     return {
       ...Object.fromEntries(inherited),
       XDG_CACHE_HOME: this.cache,
+      npm_config_audit: 'false',
+      npm_config_fund: 'false',
+      npm_config_prefer_offline: 'true',
+      // pip would compile every module, and the tests import few of them.
+      PIP_COMPILE: 'false',
       PIP_CACHE_DIR: process.env['PIP_CACHE_DIR'] ?? join(homedir(), '.cache', 'pip'),
     }
   }
@@ -66,23 +73,5 @@ export class Projects {
   async remove(): Promise<void> {
     await execute('chmod', ['-R', 'u+w', this.directory])
     await rm(this.directory, { recursive: true, force: true })
-  }
-}
-
-/** The packages as `npm run pack` makes them. */
-export async function packCheckout(
-  destination: string,
-): Promise<{ full: string; tasks: string; wheel: string }> {
-  await execute('npm', ['run', 'pack', '--', destination], { cwd: root, maxBuffer: 1 << 26 })
-  const files = await readdir(destination)
-  const find = (pattern: RegExp): string => {
-    const file = files.find((name) => pattern.test(name))
-    if (file === undefined) throw new Error(`npm run pack left no ${pattern} in ${destination}`)
-    return join(destination, file)
-  }
-  return {
-    full: find(/^celeriac-\d.*\.tgz$/),
-    tasks: find(/^celeriac-tasks-.*\.tgz$/),
-    wheel: find(/^celeriac-.*-py3-none-any\.whl$/),
   }
 }

@@ -92,7 +92,7 @@ export async function checkTasksPackage(projects: Projects, project: string): Pr
     await symlink(join(root, 'node_modules', name), join(project, 'node_modules', name))
   await writeFile(join(project, 'typed.ts'), typed)
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
-  const flags = '--strict --noEmit --target es2022 --module nodenext --types node typed.ts'
+  const flags = '--singleThreaded --strict --noEmit --target es2022 --module nodenext --types node typed.ts'
   await projects.run(project, process.execPath, [compiler, ...flags.split(' ')])
 
   const [rabbit, database] = [await useTestRabbit(), await createTestDatabase()]

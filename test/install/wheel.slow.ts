@@ -6,7 +6,8 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Console, startBrowser } from '../support/browser.ts'
 import { freePort } from '../support/processes.ts'
-import { packCheckout, Projects } from './project.ts'
+import { packCheckout } from './pack-checkout.ts'
+import { Projects } from './project.ts'
 
 const env: Record<string, string> = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` }
 let projects: Projects
@@ -17,7 +18,7 @@ const run = async (name: string, ...args: string[]): Promise<string> =>
 
 beforeAll(async () => {
   projects = await Projects.create()
-  const { wheel } = await packCheckout(projects.directory)
+  const { wheel } = await packCheckout(projects)
   await projects.run(projects.directory, process.env['CELERIAC_PYTHON'] ?? 'python3', ['-m', 'venv', 'venv'])
   await run('pip', 'install', '--no-compile', wheel)
 }, 900_000)

@@ -7,13 +7,17 @@ import type { Projects } from './project.ts'
 
 const python = process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python')
 
-/** Checks what needs none of the wheel's Python requirements. `wheel.slow.ts` installs those too. Returns the command. */
-export async function checkWheel(projects: Projects, wheel: string): Promise<string> {
-  expect((await stat(wheel)).size).toBeLessThan(30 * 2 ** 20)
+/** Returns an environment with the wheel but not its requirements. `wheel.slow.ts` installs those too. */
+export async function installWheel(projects: Projects, wheel: string): Promise<string> {
   const venv = join(projects.directory, 'bare environment')
   await projects.run(projects.directory, python, ['-m', 'venv', '--without-pip', venv])
   const install = ['install', '--no-deps', '--no-index', '--no-compile', wheel]
   await projects.run(venv, python, ['-m', 'pip', '--python', venv, ...install])
+  return venv
+}
+
+export async function checkWheel(projects: Projects, wheel: string, venv: string): Promise<void> {
+  expect((await stat(wheel)).size).toBeLessThan(30 * 2 ** 20)
   const [version = ''] = await readdir(join(venv, 'lib'))
   const packages = join(venv, 'lib', version, 'site-packages')
   await projects.run(venv, python, [
@@ -61,5 +65,4 @@ export async function checkWheel(projects: Projects, wheel: string): Promise<str
   }
   await symlink(process.execPath, join(venv, 'bin/node'))
   expect(celeriac(['--version'], { PATH })).toMatchObject({ status: 0 })
-  return join(venv, 'bin', 'celeriac')
 }
