@@ -8,6 +8,7 @@ import { prove } from '../chaos/proof.ts'
 import { documentOf, type RunPlan } from '../chaos/run-plans.ts'
 import { Submitter } from '../chaos/submitter.ts'
 import { finalStates } from '../support/api-client.ts'
+import { undoOnFailure } from '../support/clean-up.ts'
 import { createFillableDisk, type FillableDisk } from '../support/fillable-disk.ts'
 import { Fleet, type FleetOptions, type Member } from '../support/fleet.ts'
 import type { Outage } from './outage-kinds.ts'
@@ -45,7 +46,10 @@ export class Outages {
       await disk.remove()
       throw error
     })
-    await recordChanges(fleet.platform.databaseUrl)
+    await undoOnFailure(
+      () => recordChanges(fleet.platform.databaseUrl),
+      () => fleet.destroy().finally(() => disk.remove()),
+    )
     return new Outages(fleet, disk)
   }
 

@@ -6,6 +6,7 @@ import { recordChanges } from '../chaos/history.ts'
 import { prove, type Proof } from '../chaos/proof.ts'
 import type { RunPlan } from '../chaos/run-plans.ts'
 import { Submitter } from '../chaos/submitter.ts'
+import { undoOnFailure } from '../support/clean-up.ts'
 import { Fleet, type Member } from '../support/fleet.ts'
 import { until } from '../support/until.ts'
 
@@ -36,7 +37,10 @@ export class Takeovers {
       workers: 2,
       env: { CELERIAC_ALGORITHMS_DIR: join(import.meta.dirname, '..', 'chaos', 'algorithms') },
     })
-    await recordChanges(fleet.platform.databaseUrl)
+    await undoOnFailure(
+      () => recordChanges(fleet.platform.databaseUrl),
+      () => fleet.destroy(),
+    )
     return new Takeovers(fleet)
   }
 

@@ -48,12 +48,10 @@ async function createLogin(password: string): Promise<string> {
 }
 
 async function startPlatform(): Promise<Scene> {
-  ;[platform, minio, collector, receivers] = await Promise.all([
-    Platform.create('distributed'),
-    OwnMinio.start({ MINIO_ROOT_PASSWORD: canaries.plantPlain('key of the artifact store') }),
-    OtlpReceiver.start(),
-    Receivers.start(),
-  ])
+  platform = await Platform.create('distributed')
+  minio = await OwnMinio.start({ MINIO_ROOT_PASSWORD: canaries.plantPlain('key of the artifact store') })
+  collector = await OtlpReceiver.start()
+  receivers = await Receivers.start()
   const settings = await plantSettings(canaries, { receivers, amqpUrl: platform.amqpUrl, createLogin })
   Object.assign(platform.env, minio.env, settings, {
     CELERIAC_ARTIFACT_URL: `s3://${minio.bucket}`,

@@ -16,7 +16,8 @@ let browser: Browser
 
 beforeAll(async () => {
   platform = await Platform.create('embedded')
-  ;[browser] = await Promise.all([startBrowser(), platform.start()])
+  browser = await startBrowser()
+  await platform.start()
 })
 afterAll(async () => {
   await browser?.close()

@@ -9,7 +9,8 @@ let platform, browser, console
 
 beforeAll(async () => {
   platform = await Platform.create('embedded')
-  ;[browser] = await Promise.all([startBrowser(), platform.start()])
+  browser = await startBrowser()
+  await platform.start()
   console = await Console.open(browser, { server: platform.schedulers[0].url, token: 'test-token' })
 })
 afterAll(async () => {

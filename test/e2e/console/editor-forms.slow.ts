@@ -10,10 +10,8 @@ let platform: Platform
 let browser: Browser
 
 beforeAll(async () => {
-  ;[platform, browser] = await Promise.all([
-    Platform.create('embedded').then((created) => created.start()),
-    startBrowser(),
-  ])
+  browser = await startBrowser()
+  platform = await Platform.create('embedded').then((created) => created.start())
   await platform.api.uploadFile('id=40&name=credit', dataSet('UCI_Credit_Card'))
 })
 afterAll(async () => {

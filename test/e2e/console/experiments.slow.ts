@@ -71,7 +71,8 @@ const nightly = (loaded: number): string =>
 
 beforeAll(async () => {
   platform = await Platform.create('embedded')
-  ;[browser] = await Promise.all([startBrowser(), platform.start()])
+  browser = await startBrowser()
+  await platform.start()
   await registerDag(platform.api, 'tuning', scoring('fit'))
   await registerDag(platform.api, 'other', scoring('score'))
   for (const depth of [0, 1, 2])

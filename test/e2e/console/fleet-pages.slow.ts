@@ -10,11 +10,9 @@ let browser: Browser
 
 beforeAll(async () => {
   fleet = await startMixedFleet('redis', [])
-  ;[browser] = await Promise.all([
-    startBrowser(),
-    fleet.startPython(python, 'mail', '-E'),
-    fleet.platform.startWorker(2, ['--name', 'operators@test']),
-  ])
+  browser = await startBrowser()
+  await fleet.startPython(python, 'mail', '-E')
+  await fleet.platform.startWorker(2, ['--name', 'operators@test'])
 })
 afterAll(async () => {
   await browser?.close()

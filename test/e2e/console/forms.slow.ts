@@ -10,10 +10,8 @@ let platform: Platform
 let browser: Browser
 
 beforeAll(async () => {
-  ;[platform, browser] = await Promise.all([
-    Platform.create('embedded').then((made) => made.start()),
-    startBrowser(),
-  ])
+  browser = await startBrowser()
+  platform = await Platform.create('embedded').then((made) => made.start())
   await platform.api.uploadFile('id=1&name=titanic', dataSet('titanic'))
 })
 afterAll(async () => {

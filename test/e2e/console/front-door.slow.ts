@@ -70,7 +70,8 @@ beforeAll(async () => {
   })
   // The scheduler must start without its provider.
   idp.isDown = true
-  ;[browser] = await Promise.all([startBrowser(), platform.start({ concurrency: 1 })])
+  browser = await startBrowser()
+  await platform.start({ concurrency: 1 })
   const { process: scheduler } = platform.schedulers[0]!
   await vi.waitFor(() => expect(scheduler.output).toContain(`${idp.issuer} is unreachable`), 30_000)
   idp.isDown = false

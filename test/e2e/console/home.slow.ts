@@ -37,10 +37,8 @@ beforeAll(async () => {
   platform.env['CELERIAC_CONNECTION_CRM'] = JSON.stringify({ url, token: secret })
   const tasks = join(platform.scratchDir, 'tasks.mjs')
   await writeFile(tasks, tasksSource(`${redis.url}?global_keyprefix=${redis.keyPrefix}`))
-  ;[browser] = await Promise.all([
-    startBrowser(),
-    platform.start({ concurrency: 1, args: ['--import', tasks] }),
-  ])
+  browser = await startBrowser()
+  await platform.start({ concurrency: 1, args: ['--import', tasks] })
 })
 afterAll(async () => {
   await browser?.close()

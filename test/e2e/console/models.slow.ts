@@ -16,10 +16,8 @@ let platform: Platform
 let browser: Browser
 
 beforeAll(async () => {
-  ;[platform, browser] = await Promise.all([
-    Platform.create('embedded').then((created) => created.start()),
-    startBrowser(),
-  ])
+  browser = await startBrowser()
+  platform = await Platform.create('embedded').then((created) => created.start())
 })
 afterAll(async () => {
   await browser?.close()

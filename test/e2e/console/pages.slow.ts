@@ -18,10 +18,8 @@ const open = (look?: Look): Promise<Console> =>
   Console.open(browser, { server: server(), token, ...(look && { look }) })
 
 beforeAll(async () => {
-  ;[platform, browser] = await Promise.all([
-    Platform.create('embedded').then((created) => created.start()),
-    startBrowser(),
-  ])
+  browser = await startBrowser()
+  platform = await Platform.create('embedded').then((created) => created.start())
   await platform.api.uploadFile(
     'id=40&name=credit&rename=default.payment.next.month:next_month',
     dataSet('UCI_Credit_Card'),

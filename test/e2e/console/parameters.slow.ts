@@ -45,7 +45,8 @@ beforeAll(async () => {
   platform = await Platform.create('embedded')
   // Resources count only where a worker declares some.
   platform.env['CELERIAC_CPUS'] = '2'
-  ;[browser] = await Promise.all([startBrowser(), platform.start()])
+  browser = await startBrowser()
+  await platform.start()
 })
 afterAll(async () => {
   await browser?.close()

@@ -64,10 +64,8 @@ async function openEditor(name: string, text: string): Promise<Console> {
 }
 
 beforeAll(async () => {
-  ;[platform, browser] = await Promise.all([
-    Platform.create('distributed').then((created) => created.start({ workers: 0 })),
-    startBrowser(),
-  ])
+  browser = await startBrowser()
+  platform = await Platform.create('distributed').then((created) => created.start({ workers: 0 }))
   const query = 'id=40&name=credit&rename=default.payment.next.month:next_month'
   await platform.api.uploadFile(query, dataSet('UCI_Credit_Card'))
 })

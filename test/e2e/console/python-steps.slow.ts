@@ -37,10 +37,8 @@ let platform: Platform
 let browser: Browser
 
 beforeAll(async () => {
-  ;[platform, browser] = await Promise.all([
-    Platform.create('embedded').then((made) => made.start()),
-    startBrowser(),
-  ])
+  browser = await startBrowser()
+  platform = await Platform.create('embedded').then((made) => made.start())
 })
 afterAll(async () => {
   await browser?.close()

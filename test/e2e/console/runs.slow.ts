@@ -31,7 +31,8 @@ async function startPlatform(): Promise<Platform> {
 }
 
 beforeAll(async () => {
-  ;[platform, browser] = await Promise.all([startPlatform(), startBrowser()])
+  browser = await startBrowser()
+  platform = await startPlatform()
   await uploadCredit(platform.api)
 })
 afterAll(async () => {

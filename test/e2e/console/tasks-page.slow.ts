@@ -25,7 +25,9 @@ let celery: CeleryOnRedis
 beforeAll(async () => {
   platform = await Platform.create('embedded')
   celery = await prepareCelery(platform)
-  ;[browser] = await Promise.all([startBrowser(), celery.start(), platform.start()])
+  browser = await startBrowser()
+  await celery.start()
+  await platform.start()
 })
 afterAll(async () => {
   await browser?.close()

@@ -17,7 +17,8 @@ beforeAll(async () => {
   inbox = await mkdtemp(join(tmpdir(), 'celeriac-inbox-'))
   platform = await Platform.create('embedded')
   platform.env['CELERIAC_READ_ROOTS'] = inbox
-  ;[browser] = await Promise.all([startBrowser(), platform.start()])
+  browser = await startBrowser()
+  await platform.start()
 })
 afterAll(async () => {
   await browser?.close()

@@ -24,11 +24,9 @@ let redis: TestRedis
 let platform: Platform
 
 async function create(env: Readonly<Record<string, string>> = {}): Promise<void> {
-  ;[receiver, redis, platform] = await Promise.all([
-    OtlpReceiver.start(),
-    useTestRedis(),
-    Platform.create('distributed'),
-  ])
+  receiver = await OtlpReceiver.start()
+  redis = await useTestRedis()
+  platform = await Platform.create('distributed')
   Object.assign(platform.env, {
     CELERIAC_REDIS_URL: redis.url,
     CELERIAC_LOG_LEVEL: 'info',
