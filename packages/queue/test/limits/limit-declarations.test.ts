@@ -79,6 +79,14 @@ describe('declaring limits', () => {
   })
 })
 
+it('a lease asks for the declared maximum, so that a late renewal cannot add a holder', () => {
+  const { declaration } = declare(createApp(), { concurrency: [{ max: 1 }, { max: () => 3 }] })
+  expect(resolveLimits(declaration, { args: [], kwargs: {} }, '').leases).toMatchObject([
+    { max: 1 },
+    { max: 3 },
+  ])
+})
+
 describe('the keys of limits', () => {
   const schema = z.object({ user: z.string(), filter: z.record(z.string(), z.number()).optional() })
   const keyOf = (task, kwargs, args = [], prefix = '') =>
