@@ -14,6 +14,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from celeriac.artifacts import table_writer
+from celeriac.artifacts.reports import thin
 from celeriac.evaluation import regression_metrics
 from celeriac.storage import storage, uris
 from celeriac.tabular import statistics
@@ -142,6 +143,10 @@ def test_residuals_are_charted(pairs):
     truth, predicted = np.array(pairs).T / 4  # a difference of the largest numbers is none
     charts = regression_metrics.charts(truth, predicted, 10)
     assert sum(bar[1] for bar in charts[0]["bars"]) == len(pairs)
+
+
+def test_rounding_keeps_the_points_of_a_curve_finite():
+    assert thin([1 / 3, 1e305], [-1e305, 2 / 3]) == [[0.333333, -1e305], [1e305, 0.666667]]
 
 
 @pytest.mark.parametrize("row", [0, 9_999, 10_000, 19_999])

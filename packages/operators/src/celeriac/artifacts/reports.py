@@ -14,7 +14,6 @@ from typing import Any
 
 import numpy as np
 
-from ..runtime.compat import zip
 from ..storage import commit, storage, strict_json, uris
 from .tables import SIDECAR_FILE
 
@@ -78,4 +77,8 @@ def thin(xs: Sequence[float], ys: Sequence[float], limit: int = CURVE_POINTS) ->
     if len(x) > limit:
         chosen = np.unique(np.round(np.linspace(0, len(x) - 1, limit)).astype(int))
         x, y = x[chosen], y[chosen]
-    return [[float(a), float(b)] for a, b in zip(np.round(x, 6), np.round(y, 6), strict=True)]
+    points = np.column_stack([x, y])
+    # Larger numbers have no fraction, and NumPy would round the largest to infinity.
+    is_small = np.abs(points) < 2.0**52
+    points[is_small] = points[is_small].round(6)
+    return [[float(a), float(b)] for a, b in points]
