@@ -7,6 +7,8 @@ import gc
 import gzip
 import os
 import secrets
+import sys
+import warnings
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -68,6 +70,23 @@ def one_thread() -> Iterator[None]:
     """As in the process pool. Threads that wait for each other are slow on a machine with other work."""
     with threadpool_limits(1):
         yield
+
+
+@pytest.fixture(autouse=True)
+def no_stray_warnings(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Fails a unit test after it has ended, because an `error` filter would raise inside the product.
+
+    Only CI's platform is checked. Libraries warn of other things elsewhere, which must not fail a newcomer's run.
+    """
+    if not request.path.name.endswith("_unit.py") or (sys.platform, sys.version_info[:2]) != ("linux", (3, 11)):
+        yield
+        return
+    with warnings.catch_warnings(record=True) as caught:
+        yield
+    for each in caught:
+        warnings.showwarning(each.message, each.category, each.filename, each.lineno)
+    stray = [each.message for each in caught if issubclass(each.category, (UserWarning, RuntimeWarning))]
+    assert not stray, "fix the cause, or name the warning in this test's pytest.mark.filterwarnings"
 
 
 @pytest.fixture

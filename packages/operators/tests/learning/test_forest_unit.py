@@ -61,6 +61,7 @@ def test_classes(workspace: Workspace, params: dict[str, Any]) -> None:
 
 @pytest.mark.usefixtures("chunks")
 @pytest.mark.parametrize("params", [{}, {"criterion": "absolute_error", "max_depth": 4}, {"max_features": "log2"}])
+@pytest.mark.filterwarnings("ignore:Some inputs do not have OOB scores:UserWarning")
 def test_numbers(workspace: Workspace, params: dict[str, Any]) -> None:
     result = train(workspace, NUMBERS, n_estimators=7, oob_score=True, **params)
     expected = RandomForestRegressor(n_estimators=7, oob_score=True, random_state=0, **params).fit(X, SCORE)
@@ -71,6 +72,7 @@ def test_numbers(workspace: Workspace, params: dict[str, Any]) -> None:
     assert (found.sidecar["task"], found.classes, found.positive) == ("regression", [], None)
 
 
+@pytest.mark.filterwarnings("ignore:Some inputs do not have OOB scores:UserWarning")
 def test_the_out_of_bag_score_of_all_trees(workspace: Workspace) -> None:
     result = train(workspace, CLASSES, n_estimators=15, oob_score=True)
     expected = RandomForestClassifier(n_estimators=15, oob_score=True, random_state=0).fit(X, LABELS)

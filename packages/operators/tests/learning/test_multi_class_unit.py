@@ -64,6 +64,7 @@ def test_weights_count_rows(workspace: Workspace) -> None:
     np.testing.assert_allclose(probabilities(result), expected.predict_proba(X), atol=1e-12)
 
 
+@pytest.mark.filterwarnings("ignore:lbfgs failed to converge")
 def test_it_says_when_the_solver_gave_up(workspace: Workspace) -> None:
     assert train(workspace, max_iter=1).metrics["converged"] == 0
 

@@ -153,8 +153,19 @@ def said(workspace: Workspace, learner: str, columns: Columns, **more: Any) -> s
     return FINE
 
 
+# scikit-learn rightly warns of these tables, and a user finds the warning in the operator's log.
+PROVOKED = {
+    "one row": ["ignore:R.2 score is not well-defined"],
+    "labels beyond int64": ["ignore:invalid value encountered in cast", "ignore:Objective did not converge"],
+    "features at the end of float64": ["ignore:lbfgs failed to converge"],
+}
+
+
 @pytest.mark.parametrize("learner", LEARNERS)
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize(
+    "case", [pytest.param(case, marks=pytest.mark.filterwarnings(*PROVOKED.get(case, []))) for case in CASES]
+)
+@pytest.mark.filterwarnings("ignore:Some inputs do not have OOB scores:UserWarning")
 def test_a_model_or_what_is_wrong_with_the_table(workspace: Workspace, case: str, learner: str) -> None:
     columns, classifier, regression, clustering, own = CASES[case]
     of_kind = classifier if learner in CLASSIFIERS else regression if learner in REGRESSIONS else clustering
@@ -176,6 +187,7 @@ WEIGHTS = {
 
 @pytest.mark.parametrize("learner", [name for name in CLASSIFIERS if name != "mc_l_ovr"])
 @pytest.mark.parametrize("weights", WEIGHTS)
+@pytest.mark.filterwarnings("ignore:Some inputs do not have OOB scores:UserWarning")
 def test_a_classifier_with_weights(workspace: Workspace, weights: str, learner: str) -> None:
     column, expected = WEIGHTS[weights]
     answer = said(workspace, learner, {**ROWS, "y": TWO, "w": column}, weight_col="w")
@@ -184,6 +196,7 @@ def test_a_classifier_with_weights(workspace: Workspace, weights: str, learner: 
 
 
 @pytest.mark.parametrize("learner", REGRESSIONS)
+@pytest.mark.filterwarnings("ignore:Some inputs do not have OOB scores:UserWarning")
 def test_a_regression_with_weights_on_one_row(workspace: Workspace, learner: str) -> None:
     """Parted for early stopping, one of the parts weighs nothing: there scikit-learn divides by zero."""
     columns = {**ROWS, "y": TWO, "w": [0.0, 0.0, 0.0, 5.0, 0.0, 0.0]}

@@ -72,6 +72,7 @@ class TestLinear:
             values(result, np.column_stack([X, 2 * X[:, 0], np.ones(120)])), LinearRegression().fit(X, Y).predict(X)
         )
 
+    @pytest.mark.filterwarnings("ignore:Objective did not converge")
     def test_it_says_when_the_solver_gave_up(self, workspace: Workspace) -> None:
         result = train(workspace, "linear", method="lasso", alpha=1e-6, max_iter=1, tol=1e-12)
         assert result.metrics["converged"] == 0

@@ -69,6 +69,7 @@ FITS = [
 
 
 @pytest.mark.parametrize(("name", "params"), FITS)
+@pytest.mark.filterwarnings("ignore:invalid value encountered in reduce:RuntimeWarning")  # The mean of "huge".
 def test_a_streamed_fit_equals_one_in_memory(workspace, monkeypatch, name, params):
     table = make_table()
     source = workspace.table(table)

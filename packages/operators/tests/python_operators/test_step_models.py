@@ -257,6 +257,7 @@ def test_a_worker_with_another_library_and_no_index_must_give_the_recorded_answe
 @pytest.mark.parametrize(
     ("folder", "sample"), [("site-packages", None), ("site-packages", numbers(NEW)), ("src", None)]
 )
+@pytest.mark.filterwarnings("ignore:X has feature names, but Sub was fitted without:UserWarning")
 def test_an_estimator_of_an_installed_package_is_registered_as_a_plain_pickle(tmp_path, monkeypatch, folder, sample):
     (tmp_path / folder).mkdir()
     (tmp_path / folder / "in_house.py").write_text("from sklearn.linear_model import Ridge\nclass Sub(Ridge): pass")

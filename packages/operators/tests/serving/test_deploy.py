@@ -132,6 +132,7 @@ def test_rows_that_do_not_fit_are_refused_by_field(
         ("2c_l", {}, 10**400, "number", "1" + "0" * 98 + "…"),
     ],
 )
+@pytest.mark.filterwarnings("ignore:overflow encountered in matmul:RuntimeWarning")
 def test_numbers_too_large_for_the_model_are_refused_by_row(
     workspace: Workspace, algo: str, params: dict, value: Any, expected: str, got: str
 ) -> None:
