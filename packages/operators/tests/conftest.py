@@ -72,13 +72,22 @@ def one_thread() -> Iterator[None]:
         yield
 
 
+@pytest.fixture(scope="session", autouse=True)
+def no_fsync() -> Iterator[None]:
+    """An operator syncs about ten files, which shows only after a power cut. `fstat` still rejects a closed file."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(os, "fsync", os.fstat)
+        yield
+
+
 @pytest.fixture(autouse=True)
 def no_stray_warnings(request: pytest.FixtureRequest) -> Iterator[None]:
     """Fails a unit test after it has ended, because an `error` filter would raise inside the product.
 
-    Only CI's platform is checked. Libraries warn of other things elsewhere, which must not fail a newcomer's run.
+    Only fixed examples on CI's platform are checked. A warning that CI cannot see must not fail a newcomer's run.
     """
-    if not request.path.name.endswith("_unit.py") or (sys.platform, sys.version_info[:2]) != ("linux", (3, 11)):
+    is_checked = request.path.name.endswith("_unit.py") and not request.node.get_closest_marker("hypothesis")
+    if not is_checked or (sys.platform, sys.version_info[:2]) != ("linux", (3, 11)):
         yield
         return
     with warnings.catch_warnings(record=True) as caught:
@@ -179,3 +188,15 @@ def wheels(wheel_folder: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def check_in_process(monkeypatch):
     """The serving check starts no interpreter, which takes a second for each version."""
     monkeypatch.setattr("celeriac.algorithms.algo_local_model_deploy.start_interpreter", contextlib.nullcontext)
+
+
+@pytest.fixture
+def no_drift_refit(monkeypatch):
+    """Deploy does not train the model again on folds, which only its drift reference needs."""
+    monkeypatch.setattr("celeriac.drift.reference.can_refit", lambda *_: False)
+
+
+@pytest.fixture
+def no_import_check(monkeypatch):
+    """A build starts no interpreter to import pandas. Use it only for private environments in which nothing runs."""
+    monkeypatch.setattr("celeriac.environments.build._Builder._check_imports", lambda *_: [])

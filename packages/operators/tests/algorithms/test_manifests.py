@@ -14,11 +14,16 @@ MANIFESTS = sorted(registry.BUILTIN_DIR.glob("algo_*.json"))
 by_name = pytest.mark.parametrize("path", MANIFESTS, ids=lambda path: path.stem)
 
 
-@by_name
-def test_a_manifest_follows_the_schema(path: Path) -> None:
+@pytest.fixture(scope="module")
+def validator():
     schema = json.loads((registry.BUILTIN_DIR / "manifest.schema.json").read_text())
     jsonschema.Draft202012Validator.check_schema(schema)
-    jsonschema.Draft202012Validator(schema).validate(registry.read_manifest(path))
+    return jsonschema.Draft202012Validator(schema)
+
+
+@by_name
+def test_a_manifest_follows_the_schema(path: Path, validator) -> None:
+    validator.validate(registry.read_manifest(path))
 
 
 @by_name

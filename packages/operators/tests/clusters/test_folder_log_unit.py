@@ -63,11 +63,6 @@ def read(root):
     return sorted(path.read_text() for path in (root / "t").glob("k=*/*"))
 
 
-@pytest.fixture(autouse=True)
-def no_fsync(monkeypatch):
-    monkeypatch.setattr("os.fsync", lambda _: None)
-
-
 def each_step(tmp_path: Path, is_disk: bool):
     for number in itertools.count():
         write(tmp_path / str(number), "first", "create", OLD, is_disk=is_disk)

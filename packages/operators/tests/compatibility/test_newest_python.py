@@ -5,6 +5,7 @@ import sys
 import pytest
 
 from runner_client import RunnerClient
+from wheels import index_variables
 
 STEP = "algo_local_python"
 POOL = """
@@ -20,11 +21,16 @@ def run(inputs, params):
 """
 
 
+@pytest.fixture(scope="module")
+def runner(wheel_folder):
+    with RunnerClient(index_variables(wheel_folder)) as client:
+        yield client
+
+
 @pytest.mark.parametrize("requirements", [[], ["rates==2.0"]])
-def test_a_step_can_give_its_own_function_to_a_process_pool(workspace, wheels, tmp_path, requirements):
+def test_a_step_can_give_its_own_function_to_a_process_pool(workspace, runner, requirements):
     task = workspace.task(STEP, {"code": POOL, "requirements": requirements}, workspace.table({"x": [1]}))
-    with RunnerClient() as runner:
-        assert runner.fork("pool").run(task).get("error") is None
+    assert runner.fork(f"pool-{len(requirements)}").run(task).get("error") is None
 
 
 def test_a_lazy_hint_may_name_a_type_that_is_not_imported(workspace):
@@ -33,11 +39,10 @@ def test_a_lazy_hint_may_name_a_type_that_is_not_imported(workspace):
     assert workspace.run(STEP, {"code": code}, workspace.table({"x": [1]})).columns() == {"x": [1]}
 
 
-def test_the_threads_of_a_forest_leave_its_process_ready_for_a_step(workspace):
+def test_the_threads_of_a_forest_leave_its_process_ready_for_a_step(workspace, runner):
     table = workspace.table({"x": [1.0, 2.0, 3.0, 4.0], "y": [0, 1, 0, 1]})
     forest = workspace.task("algo_local_model_forest", {"y_col": "y", "n_estimators": 4, "n_jobs": 2}, table)
-    with RunnerClient() as runner:
-        child = runner.fork("pool")
-        result = child.run(forest)
-        assert (result["status"], result["is_last"]) == ("SUCCESS", False)
-        assert child.run(workspace.task(STEP, {"code": POOL}, table)).get("error") is None
+    child = runner.fork("pool")
+    result = child.run(forest)
+    assert (result["status"], result["is_last"]) == ("SUCCESS", False)
+    assert child.run(workspace.task(STEP, {"code": POOL}, table)).get("error") is None

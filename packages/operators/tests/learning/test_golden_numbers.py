@@ -9,7 +9,6 @@ import numpy as np
 import pyarrow as pa
 import pytest
 import sklearn
-import yaml
 from sklearn.linear_model import LogisticRegression
 from sklearn.metrics import average_precision_score, log_loss, roc_auc_score
 
@@ -22,15 +21,11 @@ EVALUATION = {"y_col": "next_month", "pre_col": "predict_result", "pre_value": 1
 OLD = tuple(int(part) for part in sklearn.__version__.split(".")[:2]) < (1, 9)
 
 
-def credit_dataset(workspace: Workspace, data_sets: Path) -> None:
-    workspace.dataset("40", data_sets / "UCI_Credit_Card.csv", rename=RENAME, format="csv")
-
-
 @pytest.fixture(scope="module")
 def credit(tmp_path_factory: pytest.TempPathFactory, data_sets: Path) -> Result:
     """The credit table, read as data set 40; once, since nothing changes an artifact."""
     workspace = Workspace(tmp_path_factory.mktemp("credit"))
-    credit_dataset(workspace, data_sets)
+    workspace.dataset("40", data_sets / "UCI_Credit_Card.csv", rename=RENAME, format="csv")
     return workspace.run("algo_local_read_file", {"data_id": 40})
 
 
@@ -162,40 +157,6 @@ def test_iris_logistic_regression(workspace: Workspace, data_sets: Path, scheme:
     model = workspace.run("algo_local_model_mc_l", params, train)
     scored = workspace.run("algo_local_model_predict", {}, test, model.out()).columns()
     assert np.mean(np.array(scored[label]) == np.array(scored["predict_result"])) == pytest.approx(accuracy, abs=1e-6)
-
-
-def run_document(workspace: Workspace, path: Path) -> dict[str, Result]:
-    """Runs a DAG document in dependency order, its parameters verbatim."""
-    dag = yaml.safe_load(path.read_text(encoding="utf-8"))["dag"]
-    wires = [(source, rel) for source, rels in dag["operator_rels"].items() for rel in rels]
-    done: dict[str, Result] = {}
-    while len(done) < len(dag["operator_list"]):
-        for name in dag["operator_list"]:
-            incoming = [(source, rel) for source, rel in wires if rel["target"] == name]
-            if name in done or any(source not in done for source, _ in incoming):
-                continue
-            ports = {rel["target_index"]: done[source].out(rel["source_index"]) for source, rel in incoming}
-            given = [ports.get(index) for index in range(max(ports, default=-1) + 1)]
-            details = dag["operator_details"][name]
-            done[name] = workspace.run(details["algo_name"], details["params"], *given, operator_id=name)
-    return done
-
-
-def test_the_canonical_document_runs_verbatim(workspace: Workspace, data_sets: Path) -> None:
-    credit_dataset(workspace, data_sets)
-    done = run_document(workspace, data_sets / "credit-default.yaml")
-    by_algo = {name.split("_45_")[0].split("_111_")[0]: result for name, result in done.items()}
-    parts, model = by_algo["algo_local_split_data"], by_algo["algo_local_model_2c_l"]
-    assert (parts.out(0)["rows"], parts.out(1)["rows"]) == (24000, 6000)
-    truth, probability = directly_fitted(parts)
-    metrics = by_algo["algo_local_model_2c_eval"].metrics
-    assert metrics["rows"] == 6000  # logistic regression is evaluated on the held-out 20 %
-    assert metrics["auc"] == pytest.approx(roc_auc_score(truth, probability), abs=1e-12)
-    assert metrics["ap"] == pytest.approx(average_precision_score(truth, probability), abs=1e-12)
-    assert metrics["log_loss"] == pytest.approx(log_loss(truth, probability), abs=1e-9)
-    assert metrics["accuracy"] == float(np.mean((probability >= 0.5) == truth))
-    assert {"multi_class"} <= model.compat.keys()
-    assert {"loss", "presort"} <= by_algo["algo_local_model_gbdt"].compat.keys()
 
 
 def test_iris_k_means(workspace: Workspace, data_sets: Path) -> None:

@@ -48,7 +48,7 @@ def own_algorithms(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def runner(own_algorithms: Path) -> Iterator[RunnerClient]:
     with RunnerClient(env={"CELERIAC_ALGORITHMS_DIR": str(own_algorithms)}) as client:
         yield client
@@ -79,7 +79,7 @@ def running(pids: list[int]) -> list[int]:
 def test_they_are_gone_when_the_result_comes(
     runner: RunnerClient, workspace: Workspace, then: str, status: str
 ) -> None:
-    child = runner.fork("c1")
+    child = runner.fork(f"result-{then}")
     frame = child.run(workspace.task("algo_local_starter", {"then": then}))
     pids = started(child.text)
     assert (frame["status"], frame["is_last"], running(pids)) == (status, True, [])
@@ -87,7 +87,7 @@ def test_they_are_gone_when_the_result_comes(
 
 
 def test_they_are_gone_when_a_cancelled_operator_tells_its_end(runner: RunnerClient, workspace: Workspace) -> None:
-    child = runner.fork("c1")
+    child = runner.fork("cancelled")
     child.start(workspace.task("algo_local_starter", {"then": "wait"}))
     pids = started(child.text)
     wait_until_asleep(child.pid)
@@ -100,10 +100,10 @@ def test_they_are_gone_when_a_cancelled_operator_tells_its_end(runner: RunnerCli
 def test_they_are_gone_when_the_end_of_a_killed_or_crashed_child_is_reported(
     runner: RunnerClient, workspace: Workspace, then: str
 ) -> None:
-    other = runner.fork("c2")
+    other = runner.fork(f"other-{then}")
     other.start(workspace.task("algo_local_starter", {"then": "wait"}))
     others = started(other.text)
-    child = runner.fork("c1")
+    child = runner.fork(f"ended-{then}")
     child.start(workspace.task("algo_local_starter", {"then": then}))
     pids = started(child.text)
     if then == "wait":
@@ -111,19 +111,22 @@ def test_they_are_gone_when_the_end_of_a_killed_or_crashed_child_is_reported(
     assert child.end() == (None, "SIGKILL" if then == "wait" else "SIGABRT")
     assert running(pids) == []
     assert running(others) == others
+    other.kill()
+    other.end()
 
 
-def test_they_are_gone_when_the_parent_has_ended(runner: RunnerClient, workspace: Workspace) -> None:
-    child = runner.fork("c1")
-    child.start(workspace.task("algo_local_starter", {"then": "wait"}))
-    pids = started(child.text)
-    runner.process.terminate()
-    assert runner.process.wait(WAIT_S) == 0
-    assert running(pids) == []
+def test_they_are_gone_when_the_parent_has_ended(own_algorithms: Path, workspace: Workspace) -> None:
+    with RunnerClient(env={"CELERIAC_ALGORITHMS_DIR": str(own_algorithms)}) as runner:
+        child = runner.fork("orphaned")
+        child.start(workspace.task("algo_local_starter", {"then": "wait"}))
+        pids = started(child.text)
+        runner.process.terminate()
+        assert runner.process.wait(WAIT_S) == 0
+        assert running(pids) == []
 
 
 def test_a_child_whose_operator_left_nothing_goes_on(runner: RunnerClient, workspace: Workspace) -> None:
-    child = runner.fork("c1")
+    child = runner.fork("clean")
     assert child.run(workspace.task("algo_local_pass_through", {}))["is_last"] is False
     assert child.until("ready")
 

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import threading
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from unittest.mock import Mock
 
 import pytest
 
@@ -42,12 +43,14 @@ def served(tmp_path_factory):
 
 
 @pytest.fixture
-def authorities(served, tmp_path, monkeypatch):
+def authorities(served, tmp_path, monkeypatch, no_import_check):
     url, folder = served
     for name in list(os.environ):
         if name.startswith(("PIP_", "UV_", "SSL_CERT_")) or name.upper().endswith(("_CA_BUNDLE", "_PROXY")):
             monkeypatch.delenv(name)
-    monkeypatch.setenv("PIP_CONFIG_FILE", os.devnull)
+    # These tests set only variables, so pip need not start to list its files' settings.
+    pip = Mock(**{"run.return_value.stdout": ""})
+    monkeypatch.setattr("celeriac.environments.index_settings.subprocess", pip)
     monkeypatch.setenv("UV_DEFAULT_INDEX", url)
     monkeypatch.setenv("UV_HTTP_RETRIES", "0")
     monkeypatch.setenv("CELERIAC_ENVIRONMENTS_DIR", str(tmp_path / "environments"))

@@ -164,6 +164,7 @@ def test_builders_take_turns_and_one_finishes_what_a_killed_one_left(private_whe
     assert sorted("installing slow==1.0" in log for log in logs) == [False, True]
 
 
+@pytest.mark.usefixtures("no_import_check")
 def test_the_least_recently_used_environments_are_deleted_unless_they_are_in_use(private_wheels, monkeypatch):
     for name in "abc":
         write_wheel(private_wheels, name, "1.0", {f"{name}.txt": name * 600_000})
@@ -175,6 +176,7 @@ def test_the_least_recently_used_environments_are_deleted_unless_they_are_in_use
     assert not unused.exists()
 
 
+@pytest.mark.usefixtures("no_import_check")
 def test_recorded_versions_are_installed_again_on_another_worker(private_wheels, tmp_path, monkeypatch):
     write_wheel(private_wheels, "moving", "1.0", {"moving.py": ""})
     versions = prepare(["moving"]).versions

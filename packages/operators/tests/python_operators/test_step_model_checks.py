@@ -65,6 +65,7 @@ def test_a_likely_mistake_gets_a_warning(workspace, expression, target, warning)
         ("rows['visits'] = pd.to_numeric(rows['visits']).fillna(0).astype(float)", "warning", "champion"),
     ],
 )
+@pytest.mark.usefixtures("check_in_process")
 def test_a_version_is_held_if_its_trainer_rewrites_a_feature(workspace, line, status, alias):
     code = f"{PRELUDE}def train(rows):\n    {line}\n    return Ridge().fit(rows[NUMBERS], rows.cost)\n"
     trained = train(workspace, None, code=code, target="cost")
@@ -83,6 +84,7 @@ def test_a_version_is_held_if_its_trainer_rewrites_a_feature(workspace, line, st
         ({"inputs": ["a", "b"]}, "It has several inputs"),
     ],
 )
+@pytest.mark.usefixtures("check_in_process")
 def test_deploy_names_the_split_that_keeps_a_step_from_being_served(workspace, params, advice):
     code = "def run(inputs, params):\n    return inputs[0].assign(amount=inputs[0].amount * 2)"
     tables = [store(workspace, ROWS), store(workspace, ROWS[["city"]])][: 1 + ("inputs" in params)]
@@ -130,6 +132,7 @@ def test_a_change_in_a_helper_is_found_unless_the_model_repeats_it(code, is_foun
     assert change["message"].startswith('shop/nodes.py, line 1 changes "x"') if is_found else change is None
 
 
+@pytest.mark.usefixtures("check_in_process")
 def test_the_check_does_not_pass_a_model_that_was_trained_on_files_or_fits_poorly(workspace):
     port, code = {"name": "rows", "type": "Files"}, "def run(inputs, params): inputs[0].to_csv('a'); return 'a'"
     file = workspace.run(STEP, {"code": code, "outputs": [port]}, store(workspace, ROWS)).out()

@@ -122,6 +122,7 @@ def test_a_deployment_gives_the_objects_own_answers(workspace, name):
     assert served.predict_result.tolist() == train_plainly(expression).predict(prepare(NEW)).tolist()
 
 
+@pytest.mark.usefixtures("check_in_process")
 def test_a_model_behind_a_transform_is_evaluated_watched_explained_and_loaded_again(workspace):
     scaled = workspace.run(
         "algo_local_derive", {"expressions": [{"name": "amount", "expression": "amount / 10"}]}, store(workspace, ROWS)

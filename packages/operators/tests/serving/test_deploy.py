@@ -13,6 +13,8 @@ from celeriac.errors import ArtifactNotFound, InvalidParams
 from celeriac.serving.loaded_deployments import LoadedDeployments
 from workspace import Result, Workspace
 
+pytestmark = pytest.mark.usefixtures("no_drift_refit")
+
 RANDOM = np.random.default_rng(5)
 N = 120
 INCOME = [None if i % 10 == 0 else float(v) for i, v in enumerate(RANDOM.normal(50, 10, N))]

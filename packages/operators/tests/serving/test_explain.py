@@ -24,6 +24,8 @@ from celeriac.serving.deployments import Deployment
 from celeriac.serving.explaining.methods import find_method
 from uploads import IS_WIDE, MODELS, PetalArea, X, imported
 
+pytestmark = pytest.mark.usefixtures("no_drift_refit")
+
 _random = np.random.default_rng(0)
 ROWS = pd.DataFrame(
     {"age": _random.normal(40, 9, 240), "city": _random.choice(list("abcd"), 240), "debt": _random.normal(2, 1, 240)}

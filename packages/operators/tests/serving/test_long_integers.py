@@ -20,6 +20,8 @@ from celeriac.storage import storage, uris
 from serving.test_served_equals_trained import batch, scores_of
 from uploads import imported
 
+pytestmark = pytest.mark.usefixtures("no_drift_refit")
+
 IDS = [2**60 + 1, 2**60 + 2, 7, -(2**53) - 1]
 LABELS = [1, 0, 1, 0]
 ONE_HOT = ("one_hot", {"columns": ["shop"]})

@@ -98,6 +98,7 @@ def batch(workspace: Workspace, uri: str, data_id: str) -> Result:
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("TEST_PIPELINES", 24))))
+@pytest.mark.usefixtures("no_drift_refit")
 def test_every_way_of_scoring_agrees_or_deploy_says_why(
     workspace: Workspace, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int
 ) -> None:
@@ -153,6 +154,7 @@ def train_on_plans(workspace: Workspace, name: str, plans: tuple[str, str] = ("b
 
 
 @pytest.mark.parametrize("name", ["one_hot", "label_encode", "binning", "target_encode", "hist_gbdt"])
+@pytest.mark.usefixtures("no_drift_refit")
 def test_unknown_categories_are_counted(workspace: Workspace, name: str) -> None:
     model = train_on_plans(workspace, name)
     uri = workspace.run("algo_local_model_deploy", {}, model).out()["uri"]

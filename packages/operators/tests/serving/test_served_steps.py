@@ -128,6 +128,7 @@ def test_a_step_between_transforms_is_applied_once_and_in_order(workspace):
         assert score(workspace, rows, model) == pytest.approx(trained)
 
 
+@pytest.mark.usefixtures("check_in_process", "no_drift_refit")
 def test_versions_with_modules_of_one_name_and_other_requirements_do_not_affect_each_other(workspace, wheels):
     main = "import helper\ndef run(inputs, params):\n    return inputs[0].assign(made=helper.make(inputs[0].amount))"
     served = []
@@ -161,6 +162,7 @@ def test_versions_with_modules_of_one_name_and_other_requirements_do_not_affect_
         ("rows.assign(made=rows.amount.where(rows.city != 'Wien', 0))", "y", ["amount", "city"]),
     ],
 )
+@pytest.mark.usefixtures("no_drift_refit")
 def test_requests_bring_every_column_that_the_code_reads_except_for_the_label(workspace, body, target, inputs):
     params = {"code": f"def make(rows):\n    return {body}", "function": "make", "row_wise": True}
     _, model, trained, deployed = train(workspace, params, ["made"], target=target)
@@ -178,6 +180,7 @@ def test_requests_bring_every_column_that_the_code_reads_except_for_the_label(wo
         ("rows.assign(made=rows.amount + rows.y)", "reads the label column"),
     ],
 )
+@pytest.mark.usefixtures("no_drift_refit")
 def test_the_serving_check_holds_back_a_step_that_is_not_what_it_claims(workspace, body, cause):
     params = {"code": f"def make(rows):\n    return {body}", "function": "make", "row_wise": True}
     version = train(workspace, params, ["made"], alias="champion")[3].raw["deployment"]
@@ -194,6 +197,7 @@ def test_a_step_that_makes_no_claim_is_reported_like_other_unserved_steps(worksp
     assert "Set row_wise: true" in finding["message"]
 
 
+@pytest.mark.usefixtures("check_in_process", "no_drift_refit")
 def test_a_row_that_the_code_cannot_take_is_refused_with_its_line(workspace):
     code = "def make(rows):\n    return rows.assign(made=[len(city) + 'BG'.index(city[0]) for city in rows.city])"
     deployed = train(workspace, {"code": code, "function": "make", "row_wise": True}, ["made"])[3]
@@ -248,6 +252,7 @@ def run(inputs, params):
 
 
 @pytest.mark.parametrize(("code", "source"), [(WEEKDAY, "day"), (RATIO, "weekday")], ids=["one", "several"])
+@pytest.mark.usefixtures("check_in_process", "no_drift_refit")
 def test_a_column_that_a_step_passes_on_is_explained_under_its_name(workspace, code, source):
     *_, deployed = train(workspace, {"code": code, "row_wise": True}, ["amount", "id", "weekday"])
     row = {"id": 3, "amount": 20.0, "visits": 2, "day": "2026-01-02"}
@@ -255,6 +260,7 @@ def test_a_column_that_a_step_passes_on_is_explained_under_its_name(workspace, c
     assert set(answer["explanation"]["contributions"]) == {"amount", "id", source}
 
 
+@pytest.mark.usefixtures("check_in_process", "no_drift_refit")
 def test_local_midnight_is_the_same_day_for_a_column_of_dates(workspace):
     _, model, trained, deployed = train(workspace, {"code": WEEKDAY, "row_wise": True}, ["weekday"])
     rows = orders().select(["day"]).to_pandas().astype("datetime64[us]")

@@ -20,6 +20,8 @@ from celeriac.storage.commit import Outputs
 from celeriac.transforms import FillMissing
 from workspace import Reference, Result, Workspace
 
+pytestmark = pytest.mark.usefixtures("no_drift_refit")
+
 RANDOM = np.random.default_rng(3)
 INCOME = np.sort(RANDOM.lognormal(9.5, 0.6, 200)).round()
 Y = (np.log(INCOME) + RANDOM.normal(0, 0.3, 200) > 9.5).astype(int)
