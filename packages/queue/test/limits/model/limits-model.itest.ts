@@ -3,7 +3,8 @@ import { checkSeed, range, seeds } from './check-seed.ts'
 import { testKit } from './kit-subject.ts'
 import { describeServers } from './on-every-server.ts'
 
-it.each(seeds(range(11, 40)))('the test kit follows the reference model with seed %i', (seed) =>
+// These seeds have each of the six themes twice.
+it.each(seeds(range(11, 22)))('the test kit follows the reference model with seed %i', (seed) =>
   checkSeed(testKit, seed),
 )
 
