@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { createTestDatabase, TcpProxy, useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect, onTestFinished } from 'vitest'
+import { bundlePrograms } from '../bundle-programs.ts'
 import { aFile, untilReady } from '../worker/plain/typescript-children.ts'
 import { createFleetApp, monotonicMs, perSecond } from './fleet-tasks.mjs'
 
@@ -46,6 +47,8 @@ export async function limitedFleet(
   size: number,
   { limitLease = 4, isProxied = false } = {},
 ) {
+  const bundle = bundlePrograms(path.join(import.meta.dirname, 'fleet-worker.mjs'))
+  onTestFinished(bundle.remove)
   const servers = await openServers(kind)
   const link = isProxied ? await TcpProxy.before(servers.backend ?? servers.broker) : null
   onTestFinished(() => link?.proxy.close())
@@ -66,9 +69,7 @@ export async function limitedFleet(
   }
   onTestFinished(async () => void (await Promise.all([...workers.keys()].map(kill))))
   const addWorker = async (): Promise<void> => {
-    const child = fork(path.join(import.meta.dirname, 'fleet-worker.mjs'), [JSON.stringify(settings)], {
-      execArgv: [],
-    })
+    const child = fork(bundle.paths[0], [JSON.stringify(settings)], { execArgv: [] })
     workers.set(child.pid, child)
     await untilReady(child)
   }

@@ -7,8 +7,12 @@ import { fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import path from 'node:path'
-import { beforeEach, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { bundlePrograms } from '../../../queue/test/bundle-programs.ts'
 import { untilReady } from '../../../queue/test/worker/plain/typescript-children.ts'
+
+const bundle = bundlePrograms(path.join(import.meta.dirname, 'predict-worker-program.mjs'))
+afterAll(bundle.remove)
 
 // Each test has its own queues. A worker that is killed between an answer and its ack leaves the call in the queue, and the
 // workers of the next test would score it again.
@@ -19,7 +23,7 @@ beforeEach(async () => {
 })
 
 function startProcess(settings: Readonly<Record<string, string>> = {}) {
-  const child = fork(path.join(import.meta.dirname, 'predict-worker-program.mjs'), {
+  const child = fork(bundle.paths[0], {
     execArgv: [],
     env: {
       ...process.env,

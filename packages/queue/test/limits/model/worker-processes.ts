@@ -1,11 +1,13 @@
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
+import { bundlePrograms } from '../../bundle-programs.ts'
 import type { Report } from './subject.ts'
 
 /** Processes of model-worker.mjs. A process that was not killed runs a later worker, because its start costs more than a scenario. */
 export class WorkerProcesses {
   readonly #idle: ChildProcess[] = []
+  #bundle: ReturnType<typeof bundlePrograms> | undefined
 
   /** The workers of one scenario. `close` kills those that are left. */
   openFleet(report: (report: Report) => void) {
@@ -15,7 +17,7 @@ export class WorkerProcesses {
     return {
       command: (worker: string, order: object): void => void busy.get(worker)?.send(order),
       start: (worker: string, settings: object): Promise<void> => {
-        const child = this.#idle.pop() ?? spawn()
+        const child = this.#idle.pop() ?? this.#spawn()
         busy.set(worker, child)
         child.on('message', (message: Report) =>
           message.event === 'done' ? child.emit('done') : report(message),
@@ -39,11 +41,14 @@ export class WorkerProcesses {
 
   async close(): Promise<void> {
     await Promise.all(this.#idle.splice(0).map(kill))
+    this.#bundle?.remove()
+  }
+
+  #spawn(): ChildProcess {
+    this.#bundle ??= bundlePrograms(path.join(import.meta.dirname, 'model-worker.mjs'))
+    return fork(this.#bundle.paths[0], { execArgv: [] }).on('error', () => undefined)
   }
 }
-
-const spawn = (): ChildProcess =>
-  fork(path.join(import.meta.dirname, 'model-worker.mjs'), { execArgv: [] }).on('error', () => undefined)
 
 /** Resolves when the last message of the process has arrived. */
 async function kill(child: ChildProcess): Promise<void> {

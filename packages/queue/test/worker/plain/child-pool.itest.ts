@@ -1,21 +1,28 @@
 import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
-import { expect, onTestFinished, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import type { TaskValue } from '@celeriac/tasks'
 import type { TaskRequest } from '../../../src/worker/plain/app/task-context.ts'
 import { ChildPool, type ChildPoolOptions } from '../../../src/worker/pool/child-pool.ts'
-import { spawnProcess, spawnThread } from '../../../dist/worker/pool/spawn-child.js'
 import type { JobHost, RunningJob } from '../../../src/worker/pool/task-pool.ts'
 import { aTaskCall } from '../../../../celery/test/call/a-task-call.ts'
+import { bundlePrograms } from '../../bundle-programs.ts'
 import { aFile, childTasksModule, untilWritten } from './typescript-children.ts'
+
+const require = createRequire(import.meta.url)
+const bundle = bundlePrograms(childTasksModule, require.resolve('../../../dist/worker/pool/spawn-child.js'))
+afterAll(bundle.remove)
+const [tasksModule, spawnModule] = bundle.paths
+const { spawnProcess, spawnThread } = require(spawnModule)
 
 async function aPool(options: Partial<ChildPoolOptions> = {}, size = 1) {
   const isolation = options.isolation ?? 'process'
   const pool = new ChildPool({
     isolation,
     spawn: (isolation === 'process' ? spawnProcess : spawnThread)({ execArgv: [] }),
-    modules: [childTasksModule],
+    modules: [tasksModule],
     logger: silentLogger(),
     ...options,
   })
