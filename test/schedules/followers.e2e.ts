@@ -6,7 +6,7 @@ import { checkFollowers } from './follower-ledger.ts'
 import { FollowerSite } from './follower-site.ts'
 
 const site = new FollowerSite()
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
 // followers.slow.ts plays every mishap in every rhythm.

@@ -10,7 +10,7 @@ import { runCli } from '../cli-harness.ts'
 
 const site = new Installation()
 const folder = mkdtempSync(join(tmpdir(), 'celeriac-names-'))
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop().finally(() => rmSync(folder, { recursive: true })))
 
 const cli = (...words: string[]) =>

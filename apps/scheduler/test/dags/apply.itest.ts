@@ -4,7 +4,7 @@ import { Installation } from '../starts/installation.ts'
 import { calls, clientOf, fileOf, follows, readState, takes, yearly, type File } from './project.ts'
 
 const site = new Installation()
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
 const apply = (project: string, documents: File[], more: object = {}) =>

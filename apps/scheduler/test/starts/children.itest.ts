@@ -6,7 +6,7 @@ import { removeRunFiles } from '../../src/housekeeping/run-files.ts'
 import { callerOf, deploys, documentOf, Installation, patience } from './installation.ts'
 
 const site = new Installation({ maxActiveRuns: 1, maxOpenRuns: 2 })
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
 const register = (document: string) => site.call('POST', 'dags', document)

@@ -19,7 +19,7 @@ let listQueue
 let isPaused = false
 
 beforeAll(async () => {
-  await site.start()
+  await site.startOnPostgres()
   const listUnjudgedRuns = site.attentionStore.listUnjudgedRuns.bind(site.attentionStore)
   listQueue = async (limit) =>
     (await listUnjudgedRuns(limit)).map((run) => {

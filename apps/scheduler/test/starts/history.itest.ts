@@ -5,7 +5,7 @@ import { noticeOf } from '../../src/notifications/notice.ts'
 import { deploys, documentOf, Installation, patience } from './installation.ts'
 
 const site = new Installation()
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
 const daily = { schedule: '0 2 * * *' }

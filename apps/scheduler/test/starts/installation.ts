@@ -9,9 +9,16 @@ import {
   silentLogger,
   systemClock,
 } from '@celeriac/runtime'
-import { createPgliteStores } from '@celeriac/store'
+import { createPgliteStores, createPgStores } from '@celeriac/store'
 import { createTaskWorker } from '@celeriac/tasks'
-import { copyEmbeddedDatabase, ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
+import {
+  copyEmbeddedDatabase,
+  createTestDatabase,
+  ScriptedExecutor,
+  succeeded,
+  type Script,
+  type TestDatabase,
+} from '@celeriac/testkit'
 import type { RunLimits } from '@celeriac/workflows'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -44,6 +51,7 @@ export class Installation {
   attentionStore!: AttentionStore
   #directory = ''
   #dataDir = ''
+  #database: TestDatabase | undefined
   #scheduler!: RunningScheduler
   #stopScheduler = async (): Promise<void> => {}
 
@@ -55,10 +63,16 @@ export class Installation {
   async start(): Promise<void> {
     this.#directory = await mkdtemp(join(tmpdir(), 'celeriac-starts-'))
     this.#dataDir = join(this.#directory, 'database')
-    await copyEmbeddedDatabase(this.#dataDir)
+    if (this.#database === undefined) await copyEmbeddedDatabase(this.#dataDir)
     await this.#openStore()
     await this.#startScheduler()
     await this.startWorker('plain')
+  }
+
+  /** A server needs much less processor time than the embedded database, which matters in files with many runs. */
+  async startOnPostgres(): Promise<void> {
+    this.#database = await createTestDatabase()
+    await this.start()
   }
 
   async stopWorkers(): Promise<void> {
@@ -69,6 +83,7 @@ export class Installation {
     await this.stopWorkers()
     await this.#stopScheduler()
     await this.store.stop()
+    await this.#database?.drop()
     await rm(this.#directory, { recursive: true, force: true })
   }
 
@@ -82,7 +97,7 @@ export class Installation {
     await this.#startScheduler()
   }
 
-  /** Continues on a copy of the database. */
+  /** Continues on a copy of the embedded database. */
   async restore(): Promise<void> {
     await this.#stopScheduler()
     await this.store.stop()
@@ -179,7 +194,10 @@ export class Installation {
   }
 
   async #openStore(): Promise<void> {
-    const { store, attentionStore } = createPgliteStores({ dataDir: this.#dataDir })
+    // Each further connection would plan every statement again.
+    const { store, attentionStore } = this.#database
+      ? createPgStores({ url: this.#database.url, poolSize: 2, connectTimeoutMs: patience.timeout })
+      : createPgliteStores({ dataDir: this.#dataDir })
     Object.assign(this, { store, attentionStore })
     await this.store.start()
   }

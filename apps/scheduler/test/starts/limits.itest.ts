@@ -6,9 +6,10 @@ import { failed, succeeded } from '@celeriac/testkit'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { callerOf, deploys, documentOf, Installation, patience } from './installation.ts'
 
-const site = new Installation()
-beforeAll(() => site.start())
-afterAll(() => site.stop())
+const [onServer, embedded] = [new Installation(), new Installation()]
+let site: Installation
+beforeAll(() => onServer.startOnPostgres())
+afterAll(() => onServer.stop())
 
 /** One cell of the table. It has a DAG of its own, which has succeeded once before the constraint applies. */
 interface Cell {
@@ -35,6 +36,7 @@ interface Start {
   readonly notifies?: false
   /** The operator is repeated for a list of one item. */
   readonly isItem?: true
+  readonly isEmbedded?: true
 }
 
 const runDag = async (name: string, body: object = {}): Promise<string> =>
@@ -110,7 +112,7 @@ const ownStarts: readonly Start[] = [
       ).id,
   },
   { way: 'restart', start: byHand, afterStart: () => site.restart() },
-  { way: 'restore', start: byHand, beforeStart: () => site.restore() },
+  { way: 'restore', start: byHand, beforeStart: () => site.restore(), isEmbedded: true },
 ]
 
 /** The cell's DAG is called by another one, which is started in this way. */
@@ -296,7 +298,12 @@ async function prepare({ way, isItem }: Start, constraint: Constraint): Promise<
 describe.each(starts)('$way', (start) => {
   let cells: Cell[] = []
   let runIds: string[] = []
+  if (start.isEmbedded) {
+    beforeAll(() => embedded.start())
+    afterAll(() => embedded.stop())
+  }
   beforeAll(async () => {
+    site = start.isEmbedded ? embedded : onServer
     cells = await Promise.all(constraints.map((constraint) => prepare(start, constraint)))
     await start.beforeStart?.()
     runIds = await Promise.all(cells.map((cell) => start.start(cell)))

@@ -6,7 +6,7 @@ import { Installation, patience } from './installation.ts'
 
 const site = new Installation()
 beforeAll(async () => {
-  await site.start()
+  await site.startOnPostgres()
   await site.startWorker('connected', [], { api: 'http', db: 'sqlite' })
 })
 afterAll(() => site.stop())

@@ -6,7 +6,7 @@ import { deploys, Installation, patience } from './installation.ts'
 import { createUsers, dag, step } from './team-users.ts'
 
 const site = new Installation()
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
 const { withToken, addUser } = createUsers(site)
