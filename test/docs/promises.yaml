@@ -385,8 +385,8 @@ pages:
           - apps/scheduler/test/accounts/prediction-tokens.itest.ts > a token for one model is refused at %s, also while it is cached
       - says: [Previews need]
         tests:
-          - test/e2e/data/sql-steps.e2e.ts > a token that may not read gets no rows from a preview
-          - test/e2e/data/sql-steps.e2e.ts > the audit log has who previewed which query on which connection, without values
+          - test/e2e/runs/embedded-platform.e2e.ts > a token that may not read gets no rows from a preview
+          - test/e2e/runs/embedded-platform.e2e.ts > the audit log has who previewed which query on which connection, without values
       - says: [A restore revives]
         tests:
           - apps/cli/test/backup/revoke-tokens.itest.ts > a restore keeps the tokens, and says that they work again and how to end them

@@ -2,17 +2,16 @@
 import { createClient, type Client } from '@celeriac/client'
 import { runSchema } from '@celeriac/contracts'
 import { failed, succeeded } from '@celeriac/testkit'
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { noticeOf } from '../../../apps/scheduler/src/notifications/notice.ts'
 import { tokenOf } from '../../../apps/scheduler/test/api/a-token.ts'
 import { Installation, patience } from '../../../apps/scheduler/test/starts/installation.ts'
 import { inProcessCommand } from '../../support/in-process-cli.ts'
-import { Platform } from '../../support/platform.ts'
 
 const platform = new Installation()
 let api: Client
 beforeAll(async () => {
-  await platform.start()
+  await platform.startOnPostgres()
   api = createClient(platform.access)
 })
 afterAll(() => platform.stop())
@@ -335,34 +334,4 @@ test('child runs name their parent, and share one notification per target', asyn
   await api.rerunRun(id)
   await api.waitForRun(id)
   expect(await ofChildren()).toEqual(['on-call', 'on-call'])
-})
-
-test('the items of a command become rows for SQL, through a real worker', async () => {
-  const real = await Platform.create('embedded')
-  onTestFinished(() => real.destroy())
-  real.env['CELERIAC_CONNECTION_ECHO'] = JSON.stringify({ command: ['/bin/echo'] })
-  await real.start()
-  const client = createClient({ server: real.api.url, token: real.api.token })
-  const dag = {
-    operator_rels: { each: [{ target: 'sum', target_index: 0 }] },
-    operator_details: {
-      each: {
-        command: {
-          connection: 'echo',
-          args: ['{"sold": ${{ item.n }}, "id": 900719925474099${{ item.n }}}'],
-        },
-        for_each: [
-          { shop: 'oslo', n: 3 },
-          { shop: 'bergen', n: 1 },
-        ],
-      },
-      sum: { algo_name: 'sql', params: { query: 'SELECT shop, sold * 2 AS twice, id, exit_code FROM t1' } },
-    },
-  }
-  const { id } = await client.submitRun(JSON.stringify({ dag }))
-  expect((await client.waitForRun(id)).operators.flatMap(({ error }) => error ?? [])).toEqual([])
-  expect((await client.getOutputRows(id, 'sum', 0)).rows).toEqual([
-    ['oslo', 6, '9007199254740993', 0],
-    ['bergen', 2, '9007199254740991', 0],
-  ])
 })

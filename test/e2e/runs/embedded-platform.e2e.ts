@@ -1,13 +1,17 @@
-/** A load that stays in the database, from files beside its document, and the call that reports it. */
+/** SQL steps, commands and other short scenarios share one embedded platform, whose start costs more than they do. */
 import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { createClient } from '@celeriac/client'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { finalStates } from '../../support/api-client.ts'
 import { inProcessCli } from '../../support/in-process-cli.ts'
 import { Platform } from '../../support/platform.ts'
+import { exerciseTableQueries } from '../data/table-queries.ts'
+import { exerciseLabels } from '../serving/labels.ts'
+import { exerciseDryRuns } from './dry-runs.ts'
 
 const files = {
   'load.sql': `CREATE TABLE IF NOT EXISTS "sales_\${{ item }}" (seller text, n int);
@@ -48,6 +52,7 @@ beforeAll(async () => {
     await writeFile(join(platform.scratchDir, name), content)
   Object.assign(platform.env, {
     CELERIAC_CONNECTION_SHOP: `sqlite:///${platform.scratchDir}/shop.db`,
+    CELERIAC_CONNECTION_ECHO: JSON.stringify({ command: ['/bin/echo'] }),
     CELERIAC_CONNECTION_CRM: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
   })
   await platform.start({ concurrency: 2 })
@@ -116,3 +121,33 @@ test('a token that may not read gets no rows from a preview', async () => {
   })
   expect([answer.status, await answer.text()]).toEqual([403, expect.stringContaining('token scope read')])
 })
+
+test('the items of a command become rows for SQL, through a real worker', async () => {
+  const client = createClient({ server: platform.api.url, token: platform.api.token })
+  const dag = {
+    operator_rels: { each: [{ target: 'sum', target_index: 0 }] },
+    operator_details: {
+      each: {
+        command: {
+          connection: 'echo',
+          args: ['{"sold": ${{ item.n }}, "id": 900719925474099${{ item.n }}}'],
+        },
+        for_each: [
+          { shop: 'oslo', n: 3 },
+          { shop: 'bergen', n: 1 },
+        ],
+      },
+      sum: { algo_name: 'sql', params: { query: 'SELECT shop, sold * 2 AS twice, id, exit_code FROM t1' } },
+    },
+  }
+  const { id } = await client.submitRun(JSON.stringify({ dag }))
+  expect((await client.waitForRun(id)).operators.flatMap(({ error }) => error ?? [])).toEqual([])
+  expect((await client.getOutputRows(id, 'sum', 0)).rows).toEqual([
+    ['oslo', 6, '9007199254740993', 0],
+    ['bergen', 2, '9007199254740991', 0],
+  ])
+})
+
+describe('dry runs', () => exerciseDryRuns(() => platform))
+describe('table queries', () => exerciseTableQueries(() => platform))
+describe('labels and the live error', () => exerciseLabels(() => platform))
