@@ -149,8 +149,8 @@ test('the memory limit of the worker applies to its operators', async () => {
   })
 })
 
-test('an operator that kills its process fails as such, and the worker goes on', async () => {
-  const { heard, send, anAttempt } = await setup()
+test('a worker goes on after an operator kills its process, and hands a later one back when it is aborted', async () => {
+  const { broker, topology, worker, heard, send, anAttempt } = await setup()
   await send(anAttempt('algo_local_test_crash', { mode: 'kill9' }))
   await expect
     .poll(() => heard.at(-1)?.event)
@@ -160,11 +160,12 @@ test('an operator that kills its process fails as such, and the worker goes on',
     })
   await send(anAttempt('algo_local_pass_through'))
   await expect.poll(() => heard.at(-1)?.event.status).toBe('SUCCESS')
-})
 
-test('an aborted worker hands its operator back', async () => {
-  const { broker, topology, worker, heard, send, anAttempt } = await setup()
-  await send(anAttempt('algo_local_test_crash', { mode: 'hang' }))
+  await send({
+    ...anAttempt('algo_local_test_crash', { mode: 'hang' }),
+    attemptId: 'hanging',
+    outputPrefix: `${anAttempt('hanging').artifactRoot}/hanging`,
+  })
   await expect.poll(() => heard.at(-1)?.event.status).toBe('STARTED')
   const stopped = worker.stop()
   await worker.abort()

@@ -46,15 +46,11 @@ test('the code of the guide works as written', async () => {
   expect(stderr).not.toMatch(/celeriac: ok|could not be checked/)
 })
 
-test.each([
-  ['a DataFrame comes back with its types, and its text is escaped for Jupyter', 'types'],
-  ['a large frame is scored in chunks, and a bad row is named by its index', 'predictions'],
-  ['a notebook gets its runs with their commit, and its model as an object', 'experiments'],
-  ["failures and refusals name the user's line", 'errors'],
-])('%s', (_title, name) => runPython(checks, name))
+// The checks share a process, because importing the libraries takes longer than most of them.
+test("the client keeps types, scores large frames, lists experiments and names the user's line in errors", () =>
+  runPython(checks))
 
 const pipeline = `\
-import pandas as pd
 from celeriac import Client, dag, operator, ops
 
 @operator
@@ -87,9 +83,9 @@ test('the command line compiles a Python file without sending its own requests',
 })
 
 test.each([
-  ['validate', ':misspelt', /pipeline\.py:misspelt:14: error unknown_param.*did you mean query/],
-  ['dags register', ':misspelt', /pipeline\.py:misspelt:14: error unknown_param/],
-  ['run', ':branching', /pipeline\.py, line 18: parameters\.n > 1 is known only when the DAG runs/],
+  ['validate', ':misspelt', /pipeline\.py:misspelt:13: error unknown_param.*did you mean query/],
+  ['dags register', ':misspelt', /pipeline\.py:misspelt:13: error unknown_param/],
+  ['run', ':branching', /pipeline\.py, line 17: parameters\.n > 1 is known only when the DAG runs/],
   ['run', '', /choose one of counting, misspelt, branching/],
 ])('celeriac %s pipeline.py%s says what is wrong', async (command, name, message) => {
   const file = await writeScript('pipeline.py', pipeline)
@@ -140,7 +136,8 @@ test('waiting outlasts a restart of the server', async () => {
   const details = { waits: { algo_name: 'test_fail', retries: 1, retry_delay: '1h' } }
   const { api } = platform
   const { id } = await api.submit(JSON.stringify({ dag: { operator_rels: {}, operator_details: details } }))
-  const waiting = runPython(checks, 'wait', id)
+  const wait = `import celeriac; print(celeriac.Client().get_run('${id}').wait(check=False).state)`
+  const waiting = runPython('-c', wait)
   onTestFinished(() => void waiting.child.kill())
   let printed = ''
   waiting.child.stderr?.on('data', (text) => (printed += text))

@@ -1,4 +1,4 @@
-"""Checks of the Python client against a real platform. python-sdk.e2e.ts runs each by its name."""
+"""Checks of the Python client against a real platform. python-sdk.e2e.ts runs them."""
 
 import datetime
 import decimal
@@ -191,8 +191,7 @@ def errors():
         Client(token="wrong").runs()
 
 
-def wait(run_id):
-    print(client.get_run(run_id).wait(check=False).state)
-
-
-globals()[sys.argv[1]](*sys.argv[2:])
+types()
+predictions()
+experiments()
+errors()

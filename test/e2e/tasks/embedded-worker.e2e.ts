@@ -1,11 +1,10 @@
 import { execFile } from 'node:child_process'
-import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { needs, useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { listenAsProduction } from '../../../packages/queue/test/testing/production-app.ts'
+import { asPacked, root } from '../../support/processes.ts'
 
-const root = join(import.meta.dirname, '../../..')
 /** Resolves only if the program ends by itself, so it also proves that no handle stays open. */
 const runNode = (args: string[], env: object) =>
   promisify(execFile)(process.execPath, args, { cwd: root, env: { ...env } })
@@ -14,7 +13,11 @@ async function runProgram(transport: 'RabbitMQ' | 'Redis', more = {}) {
   const [rabbit, redis] = [await useTestRabbit(), await useTestRedis()]
   onTestFinished(async () => void (await Promise.all([rabbit.close(), redis.close()])))
   const BROKER = transport === 'Redis' ? `${redis.url}?global_keyprefix=${redis.keyPrefix}` : rabbit.url
-  return runNode(['test/e2e/tasks/embedding-program.js'], { BROKER, PREFIX: rabbit.topology.prefix, ...more })
+  return runNode([asPacked, 'test/e2e/tasks/embedding-program.js'], {
+    BROKER,
+    PREFIX: rabbit.topology.prefix,
+    ...more,
+  })
 }
 
 test.each(['RabbitMQ', 'Redis'] as const)(

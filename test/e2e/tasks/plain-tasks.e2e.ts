@@ -28,7 +28,7 @@ afterAll(async () => {
   await redis?.close()
 })
 
-const startWorker = (...args: readonly string[]) => platform.startWorker(2, ['--import', tasks, ...args])
+const startWorker = (...args: readonly string[]) => platform.startWorker(1, ['--import', tasks, ...args])
 
 /** Counts up to `end`, a tenth of a second each; resolves when it has begun. */
 async function counting(end: number): Promise<AsyncResult<number>> {
@@ -90,7 +90,7 @@ test('a worker of plain tasks alone needs no Python; a task that only computes h
 
 test('control shutdown lets a task finish on Windows, where any signal kills', async () => {
   const worker = await platform.startWorker(
-    2,
+    1,
     ['--import', tasks, '-Q', `${prefix}celery`],
     imitateSystem('win32'),
   )
@@ -100,7 +100,7 @@ test('control shutdown lets a task finish on Windows, where any signal kills', a
   expect(await finishing.get({ timeout: 120 })).toBe(worker.child.pid)
 })
 
-test('SIGTERM lets a task finish; SIGQUIT gives it back at once', async () => {
+test('SIGTERM lets a task finish; SIGQUIT gives it back at once; remote control ends the command', async () => {
   const warm = await startWorker()
   const finishing = await counting(40)
   expect((await warm.stop('SIGTERM')).code).toBe(0)
@@ -110,15 +110,10 @@ test('SIGTERM lets a task finish; SIGQUIT gives it back at once', async () => {
   const returned = await counting(60)
   await cold.stop('SIGQUIT')
   expect(await returned.ready()).toBe(false)
-  const next = await startWorker()
+  const next = await startWorker('--name', 'remote@test')
   expect(await returned.get({ timeout: 120 })).toBe(next.child.pid)
-  await next.stop()
-})
-
-test('remote control ends the command', async () => {
-  const worker = await startWorker('--name', 'remote@test')
   await app.control.shutdown({ destination: ['remote@test'] })
-  expect((await worker.exited).code).toBe(0)
+  expect((await next.exited).code).toBe(0)
 })
 
 test('modules that cannot be loaded and faulty settings end the command with what is wrong', async () => {

@@ -25,7 +25,7 @@ const workflowSteps = [
 
 // mutations.slow.ts has thousands of new seeds, and every planted bug.
 test('a few dozen seeds violate nothing', async () => {
-  const { stdout } = await simulate('--seeds', '50')
+  const { stdout } = await simulate('--seeds', '50', '--jobs', '1')
   expect(stdout).toContain('50 seeds in')
   expect(stdout).toContain(': 0 violations')
 })
@@ -37,11 +37,11 @@ test('a planted bug makes a seed fail, and its story ends with the violation and
 })
 
 test('the seeds with workflows reach every kind of wait, request and start', async () => {
-  const told: string[] = []
-  const missing = (): RegExp[] => workflowSteps.filter((step) => !told.some((line) => step.test(line)))
-  for (let seed = 1; seed < 2_000 && missing().length > 0; seed++)
-    if (hasFlows(seed)) await simulateSeed(seed, { story: (_, what) => told.push(what) })
-  expect(missing()).toEqual([])
+  let missing = workflowSteps
+  const story = (_, what) => void (missing = missing.filter((step) => !step.test(what)))
+  for (let seed = 1; seed < 2_000 && missing.length > 0; seed++)
+    if (hasFlows(seed)) await simulateSeed(seed, { story })
+  expect(missing).toEqual([])
 })
 
 // In all but the first, the hash of a child's id decides whether a scheduler asks the database about it.

@@ -222,11 +222,10 @@ test('when Node is killed, no Python process stays behind', async () => {
     const listener = { onStarted() {}, onProgress() {}, onLog([line]) { console.log(executor.parentPid, line.text) } }
     executor.run(${JSON.stringify(anAttempt('algo_local_test_crash', { mode: 'hang' }))}, listener)
   `
-  const node = spawn(
-    process.execPath,
-    ['--import', 'tsx', '--conditions', '@celeriac/source', '--input-type=module', '-e', script],
-    { cwd: path.join(root, 'packages/testkit'), stdio: ['ignore', 'pipe', 'inherit'] },
-  )
+  const node = spawn(process.execPath, ['--input-type=module', '-e', script], {
+    cwd: path.join(root, 'packages/testkit'),
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
   const line = await new Promise<string>((resolve) => {
     createInterface({ input: node.stdout }).once('line', resolve)
   })

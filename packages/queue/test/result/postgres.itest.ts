@@ -1,6 +1,9 @@
 import { backendFromUrl, PostgresBackend } from '@celeriac/tasks'
 import { createPgliteStores, createPgTaskResultStore } from '@celeriac/store'
-import { createTestDatabase, exerciseResultBackend } from '@celeriac/testkit'
+import { copyEmbeddedDatabase, createTestDatabase, exerciseResultBackend } from '@celeriac/testkit'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 
 exerciseResultBackend('PostgreSQL', { hasChords: true }, async () => {
   const database = await createTestDatabase()
@@ -17,7 +20,10 @@ exerciseResultBackend('PostgreSQL', { hasChords: true }, async () => {
 })
 
 exerciseResultBackend('PGlite', { hasChords: true }, async () => {
-  const { store, taskResults } = createPgliteStores({ dataDir: 'memory://' })
+  const folder = await mkdtemp(join(tmpdir(), 'celeriac-results-'))
+  const dataDir = join(folder, 'database')
+  await copyEmbeddedDatabase(dataDir)
+  const { store, taskResults } = createPgliteStores({ dataDir })
   await store.start()
   const create = (retention = {}): PostgresBackend =>
     new PostgresBackend({ ...retention, openStore: () => taskResults })
@@ -28,6 +34,6 @@ exerciseResultBackend('PGlite', { hasChords: true }, async () => {
       return backend
     },
     create,
-    close: () => store.stop(),
+    close: () => store.stop().finally(() => rm(folder, { recursive: true })),
   }
 })

@@ -203,7 +203,8 @@ def deploy(root: str, name: str, random: np.random.Generator) -> dict[str, Any]:
     deployed.commit({})
     uri = deployed.uri("0")
     rows = raw_table(random, UNSEEN, unseen=True).select(inputs).to_pylist()
-    return {"name": name, "uri": uri, "rows": rows, "answers": [answer(Deployment.load(uri), row) for row in rows]}
+    deployment = Deployment.load(uri)
+    return {"name": name, "uri": uri, "rows": rows, "answers": [answer(deployment, row) for row in rows]}
 
 
 def answer(deployment: Deployment, row: dict[str, Any]) -> Any:
