@@ -1,4 +1,4 @@
-/** Training and serving on RabbitMQ and PostgreSQL. The full tier repeats the credit data in both modes. */
+/** Training and serving on RabbitMQ and PostgreSQL. The full tier repeats the credit data in embedded mode. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { finalStates, type RunView } from '../../support/api-client.ts'
