@@ -37,7 +37,7 @@ export async function checkOperating(projects: Projects, project: string): Promi
 
 function createTeam(projects: Projects, project: string, servers: CeleriacOptions): Team {
   const env = { APP_OPTIONS: JSON.stringify(servers), VERSION: '1' }
-  const fleet = new TaskFleet([command, 'worker', ...tasks, '-c', '8'], project, {
+  const fleet = new TaskFleet([command, 'worker', ...tasks, '-c', '3'], project, {
     ...projects.environment,
     ...env,
   })
