@@ -245,13 +245,15 @@ function replaceFile(file, text, time) {
   renameSync(draft, file)
 }
 
-async function bundle(folder, isClient) {
+/** @param {string} folder where the bundle will be stored @param {boolean} isClient @returns {Promise<string>} its code */
+export async function bundle(folder, isClient) {
   const setup = (plugin) => {
     leaveLibrariesOut(plugin)
     if (isClient) plugin.onResolve({ filter: otherCommands }, () => ({ external: true }))
     const lazySources = new Map()
     // Services enumerate the exports of some inner indexes, which a lazy one does not allow.
-    const indexes = isClient ? /^@celeriac\/|\/index\.js$/ : /^@celeriac\//
+    // After packing, a package is imported by a path through its `dist` folder.
+    const indexes = isClient ? /^@celeriac\/|\/index\.js$/ : /^@celeriac\/|\/dist\/(.+\/)?index\.js$/
     plugin.onResolve({ filter: indexes }, ({ path, importer }) => {
       const file = isOurs(importer) ? resolveFrom(importer, path) : ''
       if (basename(file) !== 'index.js') return null

@@ -5,6 +5,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { bundle } from '../../scripts/bundle-cli.mjs'
 import { listNodes } from '../support/nodes.ts'
 import { root } from '../support/processes.ts'
 import { commandOf, runInstalledDemo } from './installed-demo.ts'
@@ -85,6 +86,13 @@ test('packing leaves nothing to compile, because other tests run from the compil
   const { stdout } = await projects.run(root, join(root, 'node_modules', '.bin', 'tsc'), ['-b', '--dry'])
   expect(stdout).toContain('is up to date')
   expect(stdout).not.toContain('would build')
+})
+
+test('a bundle that is built after packing still loads each package lazily', async () => {
+  const code = (await bundle(join(root, 'apps/cli/dist/bundles/full'), false)).replaceAll('\\\n', '')
+  // An eager index that re-exports a lazy one would lack its names.
+  expect(code.match(/"packages\/(?:core|queue|tasks)\/dist\/index\.js"/g)).toBeNull()
+  expect(code.match(/"lazy:[^"]*packages\/queue\/dist\/index\.js"/g)).toHaveLength(1)
 })
 
 const tasks = `
