@@ -23,7 +23,6 @@ from wheels import index_variables, write_wheel
 from workspace import Workspace
 
 REPOSITORY = Path(__file__).parents[3]
-CPU_AT_START = pytest.StashKey[float]()
 
 # How long an example takes says what else the machine does, not whether the code is right.
 settings.register_profile("patient", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -43,26 +42,6 @@ def pytest_make_collect_report():
 def pytest_collection_finish():
     """Every full collection would otherwise search all imported libraries and collected tests for garbage."""
     gc.freeze()
-
-
-def read_cpu_seconds() -> float:
-    """The CPU time of this process and of the children that it has waited for."""
-    return sum(os.times()[:4])
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_runtest_protocol(item):
-    item.stash[CPU_AT_START] = read_cpu_seconds()
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_teardown(item):
-    """`npm test` reads these properties from the JUnit report, and lists the costliest files."""
-    try:
-        return (yield)
-    finally:
-        item.user_properties.append(("file", item.path.relative_to(REPOSITORY).as_posix()))
-        item.user_properties.append(("cpu_seconds", read_cpu_seconds() - item.stash[CPU_AT_START]))
 
 
 @pytest.fixture(scope="session", autouse=True)
