@@ -122,7 +122,10 @@ async function readArtifacts(
   }
 }
 
-/** Looks again while there is something left, for half a minute. */
+/**
+ * Looks again while there is something left, because a look can catch a scheduler's probe. Twenty looks take half a minute,
+ * but a busy machine would manage only two or three in that time.
+ */
 async function leftoversOf(fleet: Fleet): Promise<readonly string[]> {
   let left: readonly string[] = []
   const look = async (): Promise<void> => {
@@ -140,7 +143,8 @@ async function leftoversOf(fleet: Fleet): Promise<readonly string[]> {
     left = [...messages, ...slots]
     if (left.length > 0) throw new Error('not yet')
   }
-  await until(look, { timeoutMs: 30_000, intervalMs: 500 }).catch(() => undefined)
+  let looks = 0
+  await until(look, { intervalMs: 500, isOver: () => ++looks === 20 }).catch(() => undefined)
   return left
 }
 
