@@ -20,7 +20,7 @@ const usage = `npm test -- [options] [PATH…]   the default tests; with paths, 
 npm run test:slow               the tests that continuous integration does not run
 npm run test:full               every test; the same as --all
   --ci           the tests of continuous integration; also narrows paths and --only
-  --checks       also check formatting, lint, types, unused code and links, beside the tests
+  --checks       also check formatting, lint, types and unused code, beside the tests
   --only A,B     every test of these parts:
 ${Object.entries(parts)
   .map(([name, { what }]) => `                   ${name.padEnd(12)} ${what}`)

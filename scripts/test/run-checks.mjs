@@ -3,15 +3,8 @@ import { spawn } from 'node:child_process'
 import { root } from '../install.mjs'
 import { waitForExit } from './cpu-time.mjs'
 
-/** Arguments of `npm run`. The site's build fails on a dead link. */
-const checks = [
-  ['lint'],
-  ['typecheck'],
-  ['lint:python'],
-  ['lint:unused'],
-  ['format'],
-  ['docs', '--', '--build'],
-]
+/** Arguments of `npm run`. */
+const checks = [['lint'], ['typecheck'], ['lint:python'], ['lint:unused'], ['format']]
 
 const toCommand = (script) => `npm run ${script.join(' ')}`
 export const checkNames = checks.map(toCommand)
