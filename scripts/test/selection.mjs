@@ -39,9 +39,9 @@ export const parts = {
  * file moves no other.
  */
 export const shards = {
-  versions: /^other-node$|^test\/(install|upgrade|deploy)\//,
+  console: /^other-node$|^test\/e2e\/console\//,
+  versions: /^test\/(install|upgrade|deploy)\//,
   compute: /^(compute|spark|python)$|^packages\/executors\//,
-  console: /^test\/e2e\/console\//,
   faults: /^chaos$|^packages\/queue\/|^test\/(durable|model-check|postgres|schedules|simulation)\//,
   platform: /./,
 }
