@@ -46,11 +46,12 @@ export class Outages {
       await disk.remove()
       throw error
     })
+    const outages = new Outages(fleet, disk)
     await undoOnFailure(
       () => recordChanges(fleet.platform.databaseUrl),
-      () => fleet.destroy().finally(() => disk.remove()),
+      () => outages.destroy(),
     )
-    return new Outages(fleet, disk)
+    return outages
   }
 
   /** Causes the outage under two open runs. New runs must be refused meanwhile, and all must succeed afterwards. */

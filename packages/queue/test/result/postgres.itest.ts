@@ -34,6 +34,6 @@ exerciseResultBackend('PGlite', { hasChords: true }, async () => {
       return backend
     },
     create,
-    close: () => store.stop().finally(() => rm(folder, { recursive: true })),
+    close: () => store.stop().then(() => rm(folder, { recursive: true })),
   }
 })
