@@ -12,13 +12,13 @@ import { findTests, selectShard, shards } from './selection.mjs'
  */
 
 /** `.ci/run` includes the tests of `npm test`. The shards together are `npm run test:slow`. */
-const caps = { default: 500, ci: 4_500, full: 13_000, shard: 3_500 }
+const caps = { default: 400, ci: 5_000, full: 17_500, shard: 4_000 }
 
 const tablePath = 'test/costs.tsv'
 const heading = '# CPU seconds on an Intel Xeon at 2.0 GHz. Refresh rows with: npm test -- --record PATH\n'
 
 /** A unit test file gets a row from this cost on. A cheaper one counts with the mean of such files. */
-const unitSeconds = { ownRow: 1.5, mean: 0.25 }
+const unitSeconds = { ownRow: 1.5, mean: 0.2 }
 /** With fewer rows, the median would follow the few files that somebody has just changed. */
 const rowsForSpeed = 20
 
