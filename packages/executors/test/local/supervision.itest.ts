@@ -55,10 +55,21 @@ const untilIdle = (): Promise<void> =>
     expect(await processes()).toHaveLength(3)
   })
 
+/** The pool looks idle while a retired process is still exiting, so this first waits for one of them to go. */
+async function untilReplaced(pids: readonly number[]): Promise<void> {
+  await until(async () => expect(await processes()).not.toEqual(expect.arrayContaining([...pids])))
+  await untilIdle()
+}
+
 beforeAll(async () => {
   await executor.start()
+  const { outcome, untilWaiting } = lodge({ until: path.join(directory, 'first') })
+  await untilWaiting()
+  const before = await processes()
+  writeFileSync(path.join(directory, 'first'), '')
+  await outcome
   // From here on, the pool keeps a successor beside its one process.
-  await lodge({}).outcome
+  await untilReplaced(before)
 })
 beforeEach(untilIdle)
 afterAll(async () => {
@@ -77,7 +88,7 @@ test.each(['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const)(
     signalAll(before.toReversed(), signal)
     writeFileSync(file, '')
     expect(await outcome).toMatchObject({ status: 'succeeded' })
-    await untilIdle()
+    await untilReplaced(before)
     // Only the process that ran the algorithm is gone.
     expect((await processes()).filter((pid) => before.includes(pid))).toHaveLength(2)
     expect(await metrics.expose()).toContain('restarts_total{executor="local",reason="died"} 0')
@@ -119,17 +130,16 @@ test('a leaking algorithm is named, and its process is replaced past the bound',
     await untilIdle()
   }
   const labels = '{executor="local",algorithm="algo_local_test_sleep"}'
-  const before = await processes()
   await keep(80)
   await keep(80)
   const [, leaked = ''] = (await metrics.expose()).split(`celeriac_executor_leaked_bytes${labels} `)
   expect(Number.parseInt(leaked) / (80 * mib)).toBeCloseTo(1, 0)
-  const childBytes = Math.max(
-    ...(await Promise.all(before.slice(1).map((pid) => treeMemoryBytes(pid)))).map(Number),
-  )
+  const children = (await processes()).slice(1)
+  const sizes = await Promise.all(children.map((pid) => treeMemoryBytes(pid)))
+  const childBytes = Math.max(...sizes)
   expect(await treeMemoryBytes(executor.parentPid!)).toBeGreaterThan(childBytes)
   expect(childBytes).toBeGreaterThan(160 * mib)
   await keep(240)
-  expect(await processes()).not.toEqual(before)
+  await untilReplaced([children[sizes.indexOf(childBytes)]!])
   expect(await metrics.expose()).toContain(`celeriac_executor_memory_renewals_total${labels} 1`)
 })
