@@ -21,6 +21,8 @@ export async function runChecks({ scripts = checks, cwd = root, log = console.lo
     const name = toCommand(script)
     const child = spawn('nice', ['-n', '10', 'npm', 'run', '--silent', ...script], {
       cwd,
+      // Each further thread of the linter would work out the same types again.
+      env: { ...process.env, GOMAXPROCS: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let output = ''
