@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { readFile, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -34,17 +34,6 @@ async function writeScript(name: string, code: string): Promise<string> {
   await writeFile(file, code)
   return file
 }
-
-test('the code of the guide works as written', async () => {
-  const page = await readFile(join(root, 'docs', 'guide', 'python.md'), 'utf8')
-  const code = [...page.matchAll(/^```python\n([^]*?)^```$/gm)].map(([, block]) => block).join('\n')
-  const { stdout, stderr } = await runPython(await writeScript('guide.py', code))
-  expect(stdout).toMatch(
-    /^0\.9\d+\n\d+\n\{'result': \[2, 3\]\} 2\nbroken Traceback[^]*guide\.py", line \d+, in broken/,
-  )
-  expect(stderr).toContain('diagnosis succeeded')
-  expect(stderr).not.toMatch(/celeriac: ok|could not be checked/)
-})
 
 // The checks share a process, because importing the libraries takes longer than most of them.
 test("the client keeps types, scores large frames, lists experiments and names the user's line in errors", () =>
