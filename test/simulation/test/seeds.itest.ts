@@ -23,7 +23,7 @@ const workflowSteps = [
   /creates .* of follower-2/,
 ]
 
-// mutations.slow.ts has thousands of new seeds, and every planted bug.
+// mutations.slow.ts has hundreds of new seeds, and every planted bug.
 test('a few dozen seeds violate nothing', async () => {
   const { stdout } = await simulate('--seeds', '50', '--jobs', '1')
   expect(stdout).toContain('50 seeds in')
