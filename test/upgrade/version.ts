@@ -2,7 +2,7 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort, root } from '../support/processes.ts'
+import { asPacked, freePort, root } from '../support/processes.ts'
 import { until } from '../support/until.ts'
 
 /** A built checkout of the project: this one, or an older commit in a working tree of its own. */
@@ -119,16 +119,21 @@ export class Service {
   }
 }
 
-const launch = (
-  { folder }: Version,
+function launch(
+  version: Version,
   args: readonly string[],
   env: Readonly<Record<string, string>>,
-): ChildProcess =>
-  spawn(process.execPath, [join(folder, 'apps', 'cli', 'bin', 'celeriac.mjs'), ...args], {
-    cwd: folder,
-    env: { ...process.env, NO_COLOR: '1', ...env },
+): ChildProcess {
+  // Only this version has bundles, because older ones are merely compiled.
+  const nodeFlags = version === thisVersion && args.includes('--import') ? [asPacked] : []
+  const command = join(version.folder, 'apps', 'cli', 'bin', 'celeriac.mjs')
+  return spawn(process.execPath, [...nodeFlags, command, ...args], {
+    cwd: version.folder,
+    // Extra certificates double the time that Node.js needs to start.
+    env: { ...process.env, NO_COLOR: '1', NODE_EXTRA_CA_CERTS: undefined, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
+}
 
 /** A command of one version, to its end. */
 export async function command(

@@ -7,8 +7,11 @@ import { command, type Service, thisVersion, type Version } from './version.ts'
 
 type Start = (version: Version, args: readonly string[]) => Promise<Service>
 
+/** The example starts a process for each slot. */
 const worker = ({ folder }: Version): string[] => [
   'worker',
+  '--concurrency',
+  '1',
   '--import',
   join(folder, 'examples', 'plain-tasks', 'tasks.js'),
 ]
