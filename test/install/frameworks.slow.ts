@@ -1,5 +1,6 @@
 import { createTestDatabase } from '@celeriac/testkit'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { ensureOtherNodes } from '../../scripts/test/other-node.mjs'
@@ -115,26 +116,32 @@ const outbox = `
 
 let projects: Projects
 let tarballs: Awaited<ReturnType<typeof packCheckout>>
+let project: string
+
+const node = (args: string, env: Readonly<Record<string, string>> = {}) =>
+  projects.run(project, process.execPath, args.split(' '), env)
 
 beforeAll(async () => {
   projects = await Projects.create()
   tarballs = await packCheckout(projects)
+  project = await projects.install('frameworks', ['--ignore-scripts', ...tools])
+  await projects.run(project, 'npm', ['pkg', 'delete', 'type'])
+  for (const [name, text] of Object.entries({ ...next, ...nest, 'outbox.mjs': outbox })) {
+    await mkdir(dirname(join(project, name)), { recursive: true })
+    await writeFile(join(project, name), text)
+  }
 }, 900_000)
 
 afterAll(() => projects.remove())
 
+// The small package comes first, so that it cannot find the dependencies of the full one.
 describe.each(['tasks', 'full'] as const)('the %s package', (kind) => {
-  let project: string
-  const node = (args: string, env: Readonly<Record<string, string>> = {}) =>
-    projects.run(project, process.execPath, args.split(' '), env)
-
   beforeAll(async () => {
-    project = await projects.install(kind, ['--ignore-scripts', tarballs[kind], ...tools])
-    const files = { ...next, ...nest, 'outbox.mjs': outbox, 'package.json': '{ "private": true }' }
-    for (const [name, text] of Object.entries(files)) {
-      await mkdir(dirname(join(project, name)), { recursive: true })
-      await writeFile(join(project, name), text)
-    }
+    // Both packages have the same name and version, which is all that Next.js compares with its cache.
+    for (const folder of ['node_modules/celeriac', 'web/.next'])
+      await rm(join(project, folder), { recursive: true, force: true })
+    await projects.run(project, 'npm', ['install', '--ignore-scripts', tarballs[kind]])
+    expect(existsSync(join(project, 'node_modules/celeriac/packages/operators'))).toBe(kind === 'full')
   }, 900_000)
 
   test('is built into a route of Next.js without configuration or warnings', async () => {
@@ -159,12 +166,11 @@ describe.each(['tasks', 'full'] as const)('the %s package', (kind) => {
     expect(stdout).toBe('refused,kysely,refused,knex,refused,postgres\n')
   }, 300_000)
 
-  test('reloads the TypeScript tasks of a CommonJS project on each version of Node.js', async () => {
+  test('reloads the TypeScript tasks of a CommonJS project on several versions of Node.js', async () => {
     const env = { ...(await redisEnvironment()), NODE_OPTIONS: '--import tsx' }
-    for (const program of [
-      process.execPath,
-      ...ensureOtherNodes({ tier: 'full' }).map((other) => other.program),
-    ])
+    const programs = [process.execPath, ...ensureOtherNodes({ tier: 'full' }).map((other) => other.program)]
+    // The packages share the code that reloads, so they take turns.
+    for (const program of programs.filter((_, index) => index % 2 === (kind === 'full' ? 0 : 1)))
       await checkWatching(projects, project, env, program)
   }, 900_000)
 })

@@ -13,13 +13,12 @@ import { checkTestRunners } from './test-runners.ts'
 import { followTutorial } from './tutorial.ts'
 
 let projects: Projects
-let tarball: string
 let project: string
 
 beforeAll(async () => {
   projects = await Projects.create()
-  tarball = (await packCheckout(projects)).full
-  project = await projects.install('from-file', ['--ignore-scripts', tarball])
+  const { full } = await packCheckout(projects)
+  project = await projects.install('from-file', ['--ignore-scripts', full])
 }, 900_000)
 
 afterAll(() => projects.remove())
@@ -65,12 +64,7 @@ test('a caller that esbuild bundles with plain flags runs, and is small', () =>
   checkBundledCaller(projects, project))
 
 test('the example of the testing guide passes in node:test, vitest and Jest', async () => {
-  const folder = await projects.install('runners', [
-    '--ignore-scripts',
-    tarball,
-    'zod',
-    'jest@30',
-    'vitest@4',
-  ])
+  const folder = await copyProject('runners')
+  await projects.run(folder, 'npm', ['install', '--ignore-scripts', 'zod', 'jest@30', 'vitest@4'])
   await checkTestRunners(projects, folder)
 }, 900_000)
