@@ -46,6 +46,13 @@ export const shards = {
   platform: /./,
 }
 
+/**
+ * Integration tests that try many combinations of our own rules. They are not repeated on other versions of Node.js,
+ * because their neighbours use the same parts of it.
+ */
+const exhaustive =
+  /(\.prop|-model|\/every-route[\w-]*|\/api\/paths|\/(starts|simulation\/test)\/[\w-]+)\.itest\.ts$/
+
 /** @returns {TestFile | null} null if the file is no test */
 export function classify(path) {
   const part = Object.keys(parts).find((name) => parts[name].files?.test(path))
@@ -59,7 +66,9 @@ export function findTests(root) {
     .toSorted()
     .flatMap((path) => classify(path) ?? [])
   const repeat = (pattern, tier) =>
-    tests.filter(({ path }) => pattern.test(path)).map(({ path }) => ({ path, part: 'other-node', tier }))
+    tests
+      .filter(({ path }) => pattern.test(path) && !exhaustive.test(path))
+      .map(({ path }) => ({ path, part: 'other-node', tier }))
   // task-faults covers the heartbeat thread, which depends on Node.js's sockets.
   return [
     ...tests,

@@ -38,6 +38,13 @@ test("a file's shard does not depend on the other files", () => {
     expect(tests.flatMap((file) => selectShard([file], name))).toEqual(selectShard(tests, name))
 })
 
+test('every file of npm test that Node.js runs is repeated on the newest version', () => {
+  const tests = findTests(root)
+  const repeated = new Set(tests.filter(({ part }) => part === 'other-node').map(({ path }) => path))
+  const usual = tests.filter(({ tier, path }) => tier === 'default' && path.endsWith('.ts'))
+  expect(usual.filter(({ path }) => !repeated.has(path))).toEqual([])
+})
+
 test('CI runs every file that is not named as slow', async () => {
   const inCi = new Set(await list('--ci'))
   const outside = (await list('--all')).filter((line) => !inCi.has(line))
