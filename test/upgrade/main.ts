@@ -354,6 +354,7 @@ try {
   ])
     await channel.deleteQueue(queue.name)
   for (const exchange of [...topology.exchanges, ...exchanges]) await channel.deleteExchange(exchange.name)
+  await channel.deleteExchange(`${topology.prefix}celeriac.steps`)
   await connection.close()
   await rm(dataDir, { recursive: true, force: true })
 }
