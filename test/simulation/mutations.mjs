@@ -4,7 +4,7 @@
 // the statement that follows the comment, or `instead` of it, and is given the expressions in parentheses.
 //
 // The search for a bug begins at its `seed`, which is known to find it. If a change of the sources alters the order of
-// steps, the search goes on from there and only takes longer. `--mutations --from 1` prints the seeds to write here.
+// steps, the search goes on from there and only takes longer. `--mutations` prints the seeds to write here.
 
 const skip = { instead: () => '' }
 const ackFirst = { before: (deliveries) => `for (const early of ${deliveries}) early.ack()` }
@@ -13,7 +13,7 @@ export const mutations = [
   {
     name: 'no-fence',
     what: 'batches are written without the epoch of their partition',
-    seed: 979,
+    seed: 1004,
     points: { 'no-fence': skip },
   },
   {
@@ -45,7 +45,7 @@ export const mutations = [
   {
     name: 'no-resend',
     what: 'a task message that was not confirmed is not sent again',
-    seed: 1634,
+    seed: 1701,
     points: { 'no-resend': skip },
   },
   {
@@ -75,13 +75,13 @@ export const mutations = [
   {
     name: 'give-back-forgets',
     what: 'a delivery that is for another scheduler is acked instead of given back',
-    seed: 236,
+    seed: 274,
     points: { 'give-back-forgets': { instead: (delivery) => `${delivery}.ack()` } },
   },
   {
     name: 'older-attempt-accepted',
     what: 'results of an earlier attempt count for the current one',
-    seed: 436,
+    seed: 456,
     points: { 'older-attempt-accepted': skip, 'older-attempt-remembered': skip },
   },
   {
@@ -148,7 +148,7 @@ export const mutations = [
   {
     name: 'lease-judged-by-the-deaf',
     what: 'leases expire at once although their renewals could not be heard, or wait to be read',
-    seed: 4299,
+    seed: 6451,
     points: {
       'deafness-ignored': { before: () => 'return true' },
       'mark-not-awaited': {
@@ -167,7 +167,7 @@ export const mutations = [
   {
     name: 'hand-over-acks-first',
     what: 'a worker acks a long attempt before the engine is sure to hear of its lease',
-    seed: 3,
+    seed: 7,
     points: { 'hand-over-acks-first': ackFirst },
   },
   {
@@ -179,13 +179,13 @@ export const mutations = [
   {
     name: 'declined-forgotten',
     what: 'an attempt that its worker has declined is not placed again',
-    seed: 98,
+    seed: 102,
     points: { 'declined-forgotten': skip },
   },
   {
     name: 'result-acked-first',
     what: 'a worker acks a task before the broker has its result',
-    seed: 5,
+    seed: 6,
     points: { 'result-acked-first': ackFirst },
   },
   {
@@ -215,7 +215,7 @@ export const mutations = [
   {
     name: 'poll-without-pause',
     what: 'an operator that answers "not yet" is polled again at once',
-    seed: 20,
+    seed: 24,
     points: { 'poll-without-pause': { before: (afterMs) => `${afterMs} = 0` } },
   },
   {
@@ -269,13 +269,13 @@ export const mutations = [
   {
     name: 'no-recount-of-children',
     what: 'a parent that is loaded misses the children that ended meanwhile',
-    seed: 1052,
+    seed: 1118,
     points: { 'no-recount-of-children': skip },
   },
   {
     name: 'orphan-keeps-running',
     what: 'a child whose cancel was lost in a crash goes on',
-    seed: 900,
+    seed: 1068,
     points: { 'orphan-keeps-running': skip, 'stopped-child-not-cancelled-again': skip },
   },
   {
