@@ -12,7 +12,7 @@ import { findTests, selectShard, shards } from './selection.mjs'
  */
 
 /** `.ci/run` includes the tests of `npm test`. The shards together are `npm run test:slow`. */
-const caps = { default: 400, ci: 5_000, full: 17_500, shard: 4_000 }
+const caps = { default: 400, ci: 4_800, full: 15_000, shard: 4_000 }
 
 const tablePath = 'test/costs.tsv'
 const heading = '# CPU seconds on an Intel Xeon at 2.0 GHz. Refresh rows with: npm test -- --record PATH\n'

@@ -8,7 +8,7 @@ import { findTests, parts, selectShard, shards, tiers } from './selection.mjs'
 import { optionalPrograms } from './tools.mjs'
 
 /** On two cores, once everything is installed. */
-const minutes = { default: 5.5, ci: 50, full: 225 }
+const minutes = { default: 5.5, ci: 51, full: 200 }
 
 const nextTier = {
   default:
