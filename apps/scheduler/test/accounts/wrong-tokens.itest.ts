@@ -14,7 +14,7 @@ test('100 wrong tokens are 100 refusals, and three lines of log without a token'
 
 const refusal = (address: string) => ({ address, code: 'AUTH_TOKEN_INVALID' as const, requestId: 'r' })
 
-test('an address that was quiet for ten minutes begins anew', () => {
+test('an address that was quiet for ten minutes starts again', () => {
   const { logger, lines } = recordedLogger()
   const clock = new FakeClock()
   const log = new RefusalLog({ clock, logger })
