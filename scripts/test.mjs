@@ -141,7 +141,7 @@ async function vitest(chosen, node) {
     ? env.NODE_EXTRA_CA_CERTS
     : undefined
   const options = { files: chosen, report, env: { ...env, PATH, NODE_EXTRA_CA_CERTS }, node: node?.program }
-  await run(name, () => runVitest(options))
+  await run(name, async () => ({ ...(await runVitest(options)), isRepeat: node?.isNear === false }))
 }
 
 async function pytest(name, interpreter, processes) {

@@ -126,10 +126,10 @@ function writeCosts(root, costs) {
  * @returns {string[]} lines for the summary
  */
 export function reviewCosts(root, steps, { shouldRecord }) {
-  // A file that stopped early would get too low a row. Repeats on other versions of Node.js come last, and do not count.
+  // A file that stopped early would get too low a row, and another version of Node.js would pass for another processor.
   const measured = new Map(
     steps
-      .toReversed()
+      .filter(({ isRepeat }) => !isRepeat)
       .flatMap(({ costs = {}, incomplete = [] }) =>
         Object.entries(costs).filter(([name]) => !incomplete.includes(name)),
       ),

@@ -2,9 +2,10 @@
 import { installCommand } from '../requirements.mjs'
 
 /**
- * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[], costs?: Record<string, number>, incomplete?: string[], cpuSeconds?: number }} Outcome
+ * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[], costs?: Record<string, number>, incomplete?: string[], cpuSeconds?: number, isRepeat?: boolean }} Outcome
  *   `skipped` has the names of tests. `leftOut` has, for each test, the requirement that it lacked. `costs` has the
- *   CPU seconds of each file, and `incomplete` the files in which not every test passed.
+ *   CPU seconds of each file, and `incomplete` the files in which not every test passed. `isRepeat` marks a run on
+ *   another major version of Node.js.
  */
 
 /** @param {Outcome | null} outcome null if the program wrote no report @returns {Outcome} */

@@ -70,7 +70,7 @@ test('recording refreshes the files that ran whole, at the speed of the last lar
   const steps = [
     { costs: { 'test/light.test.ts': 0.1, 'test/new.test.ts': 2, 'test/new.itest.ts': 0.1 } },
     { costs: { 'test/0.itest.ts': 50, 'test/1.itest.ts': 1 }, incomplete: ['test/1.itest.ts'] },
-    { costs: { 'test/0.itest.ts': 70 } },
+    { costs: usualFiles(1), isRepeat: true },
   ]
   reviewCosts(folder, steps, { shouldRecord: true })
   expect(Object.fromEntries(readCosts(folder))).toEqual({
