@@ -1,5 +1,5 @@
 import { AppError } from '@celeriac/core'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import { limitedApp } from '../limits/limited-app.ts'
 
@@ -78,6 +78,27 @@ it.each([{}, { unique: { for: 0 } }])(
     ])
   },
 )
+
+it('starts no step after a freeze in which another run has taken the journal', async () => {
+  let key
+  let hasFrozen = false
+  const { flow, ran, write, afterWrite, startWorker, pass, logs } = await setup(async ({ note }) => {
+    await note('a')
+    if (!hasFrozen) {
+      hasFrozen = true
+      await write([{ action: 'open', key, run: 'successor', entries: [], keepMs: 1e9 }])
+      const now = performance.now.bind(performance)
+      const later = vi.spyOn(performance, 'now').mockImplementation(() => now() + 1_000)
+      onTestFinished(() => later.mockRestore())
+    }
+    await note('b')
+  })
+  afterWrite((each) => (key = each.key))
+  await startWorker()
+  await flow.delay()
+  await pass(1_000)
+  expect([ran, logs.at(-1)?.msg]).toEqual([['a'], expect.stringContaining('taken over')])
+})
 
 it('fails instead of starting again when its journal is lost', async () => {
   const { app, flow, ran, write, afterWrite, startWorker, pass } = await setup(threeSteps)
