@@ -234,6 +234,19 @@ describe('a backfill', () => {
     expect(await time.backfill(dag, days('02', '02'))).toEqual(['run 01T02:00 02T02:00'])
   })
 
+  test('of failures leaves an interval to the replacement of its failed run, also at other times', async () => {
+    const dag = await time.begin(nightly)
+    await time.visit('02T02:00')
+    await time.end(dag, 'failed')
+    await time.call('POST', `dags/${dag}/runs`, { replaces: (await time.runs(dag))[0]!.id })
+    expect(await time.attention(dag)).toBeUndefined()
+    await time.end(dag, 'succeeded')
+    await time.publish(dag, { cron: '0 5 * * *' })
+    expect(await time.backfill(dag, { ...days('01', '01'), reprocess: 'failed' })).toEqual([
+      'run 31T05:00 01T02:00',
+    ])
+  })
+
   test('knows which due times succeeded after retention has deleted their runs', async () => {
     const dag = await time.begin(nightly)
     await time.visit('02T02:00', '04T02:00')
