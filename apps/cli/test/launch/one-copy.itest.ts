@@ -71,7 +71,9 @@ test.for([
 test('a worker that is debugged in its source files loads no compiled copy', async () => {
   writeFileSync(join(project, 'source.mjs'), `import 'celeriac'\nconsole.log('loaded')\n${reportCopies}`)
   const flags = ['--import', 'tsx', '--conditions=@celeriac/source']
-  expect((await node(...flags, cliPath, 'worker', '--import', 'source.mjs')).stdout).toBe('loaded\n')
+  // Packing makes the compiled files import each other by path, which no condition can redirect.
+  const launcher = join(root, 'apps/cli/src/launch/launch.ts')
+  expect((await node(...flags, launcher, 'worker', '--import', 'source.mjs')).stdout).toBe('loaded\n')
 })
 
 test('in a checkout, a program gets the same classes from the package and from its workspaces', async () => {
