@@ -64,6 +64,9 @@ export function encodeMeta(meta: TaskMeta): string {
   return encodeJson({ ...wire, ...stamps, task_id }, asPython)
 }
 
+/** Celery 5.2 writes UTC without an offset, which JavaScript would read as local time. */
+const addUtcOffset = (time: string): string => (/T[\d:.]+$/.test(time) ? `${time}+00:00` : time)
+
 /** @throws AppError BROKER_MESSAGE_MALFORMED @internal */
 export function decodeMeta(text: string): TaskMeta {
   const wire = parseStored(metaSchema, text, 'a task meta')
@@ -75,7 +78,7 @@ export function decodeMeta(text: string): TaskMeta {
     result: (wire.result ?? null) as TaskValue,
     traceback: textOrNull(wire.traceback),
     children: wire.children ?? [],
-    date_done: wire.date_done ?? null,
+    date_done: wire.date_done == null ? null : addUtcOffset(wire.date_done),
     ...defined({ group_id, parent_id, name, args, kwargs, worker, retries, queue }),
     ...(typeof wire['celeriac_call'] === 'string' && { celeriac_call: wire['celeriac_call'] }),
     ...(stampNames.length > 0 && {

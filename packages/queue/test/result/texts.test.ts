@@ -71,6 +71,11 @@ test.each([
   ],
   ['ids of results as plain texts', '{"children":[["a",null]]}', { children: [[['a', null], null]] }],
   ['a traceback that is no text', '{"traceback":["file",1]}', { traceback: '["file",1]' }],
+  [
+    'a time of Celery 5.2, which is UTC',
+    '{"date_done":"2026-11-21T13:37:00.839554"}',
+    { date_done: '2026-11-21T13:37:00.839554+00:00' },
+  ],
   ['nothing but the state', '{}', { result: null, traceback: null, children: [], date_done: null }],
 ])('what older versions of Celery wrote is read: %s', (_, fields, expected) => {
   const text = JSON.stringify({ task_id: 't', status: 'SUCCESS', ...(JSON.parse(fields) as object) })
