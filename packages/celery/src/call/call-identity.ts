@@ -1,69 +1,103 @@
-/** A program can use a task id again, so each call carries a stamp that tells it from the others. See ADR 0055. */
+/**
+ * A program can use a task id again, so each call carries an identity that tells it from the others. Only this file knows
+ * its wire form. See ADR 0055.
+ */
 import { createHash, randomBytes } from 'node:crypto'
 import type { TaskCall } from '../protocol/task-call.ts'
 
-/** Holds `TIME SALT ID`. A dash stands for an absent field, and the last fields may be left out. */
+/** Holds `TIME[+] INSTANCE ID`. A dash stands for an absent field, and the last fields may be left out. */
 export const callHeader = 'celeriac_call'
 
-export interface CallStamp {
+/** One use of a task id. All tasks of a canvas share an instance. */
+export interface CallInstance {
+  /** The wire form, `[?]NAME[@TIME[!]]`. Two calls with one id are the same call if their texts are equal. */
+  readonly text: string
+  /** When the program applied the call or its canvas. It is null if the instance was derived from the call's content. */
+  readonly appliedAt: number | null
+  /** The call takes the place of the earlier calls with its id. */
+  readonly isReplacing: boolean
+  /** Another worker has sent the call on, and may have dropped its real instance. */
+  readonly isUncertain: boolean
+}
+
+/** Retries and redeliveries keep the identity. The task that `ctx.replace` puts in a call's place keeps the instance. */
+export interface CallIdentity {
   /** When the call was made, in milliseconds by its caller's clock. It is null if the caller did not say. */
   readonly time: number | null
-  /** The call takes effect at some later commit. A plus sign after the time says so. */
+  /** The call takes effect at some later commit. */
   readonly isDeferred: boolean
-  /** Tells calls with one id apart. It is empty where Celeriac has made up the id. */
-  readonly salt: string
-  /** The stamp names its task id. One that names another id was passed on with that call's headers, and is ignored. */
-  readonly isBound: boolean
+  readonly instance: CallInstance
+  /** The task id, once the call is published. A signature and a stored result leave it out. */
+  readonly id: string | null
 }
 
-/** Retries and redeliveries keep the identity. The task that `ctx.replace` puts in a call's place keeps the token. */
-export interface CallIdentity {
-  readonly token: string
-  readonly time: number | null
+type Identified = Pick<TaskCall, 'id' | 'headers'>
+
+/** The instance of an id that Celeriac has made up, and that is therefore used only once. */
+export const onlyInstance: CallInstance = {
+  text: '',
+  appliedAt: null,
+  isReplacing: false,
+  isUncertain: false,
 }
 
-const noStamp: CallStamp = { time: null, isDeferred: false, salt: '', isBound: false }
-const stampPattern = /^(?:(\d{1,16}(?:\.\d+)?)(\+)?|-)(?: (?:-|([!-~]{1,64}))(?: (.+))?)?$/s
+const noIdentity: CallIdentity = { time: null, isDeferred: false, instance: onlyInstance, id: null }
+const identityPattern = /^(?:(\d{1,16}(?:\.\d+)?)(\+)?|-)(?: (?:-|([!-~]{1,64}))(?: (.+))?)?$/s
 
-/** Gives the value of {@link callHeader}. */
-export const writeIdentity = (time: number | null, salt = '', id?: string, isDeferred = false): string =>
-  `${time?.toFixed(4) ?? '-'}${isDeferred ? '+' : ''} ${salt || '-'}${id === undefined ? '' : ` ${id}`}`
+function parseInstance(text: string): CallInstance {
+  const at = text.includes('@') ? Number.parseFloat(text.slice(text.indexOf('@') + 1)) : Number.NaN
+  const appliedAt = Number.isFinite(at) ? at : null
+  return { text, appliedAt, isReplacing: text.endsWith('!'), isUncertain: text.startsWith('?') }
+}
 
-export function parseStamp(text: unknown, id: unknown): CallStamp {
-  const fields = typeof text === 'string' ? stampPattern.exec(text) : null
-  if (fields === null || (fields[4] ?? id) !== id) return noStamp
+/** An identity that names another id was passed on with that call's headers, and is ignored. */
+export function parseIdentity(text: unknown, id: unknown): CallIdentity {
+  const fields = typeof text === 'string' ? identityPattern.exec(text) : null
+  if (fields === null || (fields[4] ?? id) !== id) return noIdentity
   return {
     time: fields[1] === undefined ? null : Number(fields[1]),
     isDeferred: fields[2] !== undefined,
-    salt: fields[3] ?? '',
-    isBound: fields[4] !== undefined,
+    instance: fields[3] === undefined ? onlyInstance : parseInstance(fields[3]),
+    id: fields[4] ?? null,
   }
 }
 
-export const readStamp = ({ id, headers }: Pick<TaskCall, 'id' | 'headers'>): CallStamp =>
-  parseStamp(headers[callHeader], id)
+export const readIdentity = ({ id, headers }: Identified): CallIdentity =>
+  parseIdentity(headers[callHeader], id)
 
-/** A worker stamps every call that arrives without a stamp, so the calls that it holds all have their own token. */
-export function identifyCall(call: Pick<TaskCall, 'id' | 'headers'>): CallIdentity {
-  const { salt, time } = readStamp(call)
-  return { token: salt === '' ? call.id : `${call.id}/${salt}`, time }
+/** Gives the value of {@link callHeader}. */
+export const writeIdentity = ({ time, isDeferred, instance, id }: Partial<CallIdentity>): string =>
+  `${time?.toFixed(4) ?? '-'}${isDeferred ? '+' : ''} ${instance?.text || '-'}${id == null ? '' : ` ${id}`}`
+
+/** Tells whether the identity names the call's id. The fast path takes a UUID, which no other field can be taken for. */
+export function hasFullIdentity(call: Identified): boolean {
+  const text = call.headers[callHeader]
+  if (call.id.length === 36 && typeof text === 'string' && text.endsWith(call.id) && text.at(-37) === ' ')
+    return true
+  return readIdentity(call).id !== null
 }
 
-/** The salt of a call whose id the program has chosen: `RANDOM@TIME`, and `!` if it replaces the earlier calls. */
-export const createSalt = (at: number, isReplacing: boolean): string =>
-  `${randomBytes(9).toString('base64url')}@${at.toFixed(4)}${isReplacing ? '!' : ''}`
-
-/** The salt of a call that is known only by its content. */
-export const deriveSalt = (head: string, body: Uint8Array | string): string =>
-  createHash('sha256').update(head).update(body).digest('base64url').slice(0, 16)
-
-/** When the program applied the call or its canvas. It is null for a derived or empty salt. */
-export function readSaltTime(salt: string): number | null {
-  const at = salt.includes('@') ? Number.parseFloat(salt.slice(salt.indexOf('@') + 1)) : Number.NaN
-  return Number.isFinite(at) ? at : null
+/** Gives a text that only this call has. A worker completes the identity of every call that it receives. */
+export function callKeyOf(call: Identified): string {
+  const { text } = readIdentity(call).instance
+  return text === '' ? call.id : `${call.id}/${text}`
 }
 
-export const isReplacingSalt = (salt: string): boolean => salt.endsWith('!')
+type InstanceTraits = Partial<Omit<CallInstance, 'text'>>
 
-/** Begins the derived salt of a call that another worker has sent on, and whose own salt that worker may have dropped. */
-export const doubtMark = '?'
+const nameInstance = (name: string, { appliedAt, isReplacing, isUncertain }: InstanceTraits): CallInstance =>
+  parseInstance(
+    `${isUncertain ? '?' : ''}${name}${appliedAt == null ? '' : `@${appliedAt.toFixed(4)}${isReplacing ? '!' : ''}`}`,
+  )
+
+/** Makes the instance of a call whose id the program has chosen. */
+export const createInstance = (appliedAt: number, isReplacing: boolean): CallInstance =>
+  nameInstance(randomBytes(9).toString('base64url'), { appliedAt, isReplacing })
+
+/** Makes the instance of a call that is known only by its content. */
+export const deriveInstance = (
+  head: string,
+  body: Uint8Array | string,
+  traits: InstanceTraits = {},
+): CallInstance =>
+  nameInstance(createHash('sha256').update(head).update(body).digest('base64url').slice(0, 16), traits)

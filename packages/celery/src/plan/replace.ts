@@ -1,5 +1,5 @@
 /** Plans what a running task can do to the canvas that it is part of. */
-import { callHeader, readStamp, writeIdentity } from '../call/call-identity.ts'
+import { callHeader, readIdentity, writeIdentity } from '../call/call-identity.ts'
 import { defined } from '../protocol/defined.ts'
 import type { TaskCall } from '../protocol/task-call.ts'
 import { ImproperlyConfigured } from '../result/task-errors.ts'
@@ -80,13 +80,13 @@ function withOneResult(node: Node, call: TaskCall): Node {
   return chainNode([...node.steps.slice(0, -1), accumulated(last, call)], node.options)
 }
 
-/** The body stores the call's result, so it needs the salt by which the call's handle knows that result. */
+/** The body stores the call's result, so it needs the instance by which the call's handle knows that result. */
 function accumulated(group: GroupNode, call: TaskCall): Node {
   const body = taskNode('celery.accumulate', { kwargs: { index: 0 } })
-  const { salt } = readStamp(call)
+  const { instance } = readIdentity(call)
   return chordNode(
     group.members,
-    salt === '' ? body : addHeaders(body, { [callHeader]: writeIdentity(null, salt) }),
+    instance.text === '' ? body : addHeaders(body, { [callHeader]: writeIdentity({ instance }) }),
   )
 }
 

@@ -104,7 +104,12 @@ export const writtenInFull = {
       ...(revokedCall.headers as object),
       task: 'tasks.add',
       id: 'c1',
-      [callHeader]: writeIdentity(runner.startedAt, 'salt', 'c1', true),
+      [callHeader]: writeIdentity({
+        time: runner.startedAt,
+        isDeferred: true,
+        instance: { text: 'salt' },
+        id: 'c1',
+      }),
     },
   },
   'sensitive result': { ...written.succeeded, body: { ...written.succeeded.body, sensitive: true } },

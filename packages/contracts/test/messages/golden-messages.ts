@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { callHeader, parseStamp } from '@celeriac/celery'
+import { callHeader, parseIdentity } from '@celeriac/celery'
 import type { Delivery, JsonObject } from '@celeriac/core'
 import * as contracts from '../../src/index.ts'
 
@@ -79,7 +79,10 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'preview reply': replyOf(contracts.previewReplySchema),
   // These were first recorded for 318a9b3f.
   'retried task': ({ headers }) => headers[contracts.avoidHeader],
-  'stamped call': ({ headers }) => parseStamp(headers[callHeader], headers['id']),
+  'stamped call': ({ headers }) => {
+    const { time, isDeferred, instance, id } = parseIdentity(headers[callHeader], headers['id'])
+    return { time, isDeferred, salt: instance.text, isBound: id !== null }
+  },
   'step succeeded': contracts.decodeTaskMessage,
   'step failed': contracts.decodeTaskMessage,
   'set aside request': contracts.decodeControlMessage,

@@ -1,5 +1,5 @@
 import { passingRefusalOf, refusalOf } from '@celeriac/broker'
-import { readStamp, type CanvasStep, type PublishStep } from '@celeriac/celery'
+import { readIdentity, type CanvasStep, type PublishStep } from '@celeriac/celery'
 import {
   AppError,
   backoffMs,
@@ -11,6 +11,7 @@ import {
 import { activeTracer, tracePublishing } from '@celeriac/runtime'
 import { Destinations } from '../destinations.ts'
 import type { CallerHistory } from '../history/caller-history.ts'
+import { instanceOfMeta } from '../result/own-results.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import { type TaskQueue, queueDeclaration } from './app-options.ts'
 
@@ -72,10 +73,11 @@ export class CallPublisher {
   async #publishOne(step: PublishStep): Promise<void> {
     let prove = (): void => {}
     let isProven = false
+    const { instance } = readIdentity(step.call)
     const proof = new Promise<void>((resolve) => (prove = resolve))
     const unwatch = await this.#options.backend.watch([step.call.id], (meta) => {
       // The state of another call with this id proves nothing.
-      if (meta.celeriac_call?.includes(readStamp(step.call).salt) === false) return
+      if (instance.text !== '' && (instanceOfMeta(meta) ?? instance).text !== instance.text) return
       isProven = true
       prove()
     })

@@ -1,9 +1,11 @@
 import {
   checkedNode,
-  createSalt,
+  createInstance,
   innerNodes,
   nodeFromDict,
+  onlyInstance,
   planNode,
+  type CallInstance,
   type CanvasPlan,
   type CanvasStep,
   type CurrentTask,
@@ -16,8 +18,8 @@ import { AppError, type Instant, type MarkedTransaction } from '@celeriac/core'
 import { activeTracer, newId, tracePublishing } from '@celeriac/runtime'
 import { Signature } from '../canvas/signature.ts'
 import type { ControlClient } from '../control/control-client.ts'
-import { hasChosenId, saltCanvas } from '../identity/salt-canvas.ts'
-import { deferToCommit } from '../identity/stamp-calls.ts'
+import { hasChosenId, identifyCanvas } from '../identity/identify-canvas.ts'
+import { deferToCommit } from '../identity/identify-calls.ts'
 import { markTransaction, type Transaction } from '../outbox/transaction.ts'
 import { viewOfCall } from '../result/call-view.ts'
 import { madeHeader, replacesHeader } from '../revocation/call-time.ts'
@@ -40,16 +42,16 @@ export interface CallerDeps {
   readonly control: () => ControlClient
 }
 
-/** A call that is ready to be planned. Its salt is empty unless the program has chosen an id in it. */
+/** A call that is ready to be planned. */
 interface Prepared {
   readonly call: Callable
   readonly node: Node
   readonly options: SignatureOptions
-  readonly salt: string
+  readonly instance: CallInstance
 }
 
-interface SaltedPlan extends Pick<CanvasPlan, 'steps' | 'result'> {
-  readonly salt: string
+interface IdentifiedPlan extends Pick<CanvasPlan, 'steps' | 'result'> {
+  readonly instance: CallInstance
 }
 
 /** Takes a call through the middleware, and then into a transaction, to the running handler's worker, or to the broker. */
@@ -118,17 +120,20 @@ export class Caller {
     )
   }
 
-  /** The salt tells a call from the earlier ones with its id, and keeps their revocations from covering it. */
+  /** The instance tells a call from the earlier ones with its id, and keeps their revocations from covering it. */
   #prepare(call: Callable, options: SignatureOptions, replacesAt?: Instant): Prepared {
     const node = call instanceof Signature ? checkedNode(call.node) : nodeFromDict(dictOf(call))
-    if (!hasChosenId(node, options)) return { call, node, options, salt: '' }
-    const salt = createSalt(replacesAt ?? this.#deps.connections.revocations.now(), replacesAt !== undefined)
-    const [dict, salted] = saltCanvas(dictOf(call), options, salt)
-    return { call: dict, node: nodeFromDict(dict), options: salted, salt }
+    if (!hasChosenId(node, options)) return { call, node, options, instance: onlyInstance }
+    const instance = createInstance(
+      replacesAt ?? this.#deps.connections.revocations.now(),
+      replacesAt !== undefined,
+    )
+    const [dict, identified] = identifyCanvas([dictOf(call), options], instance)
+    return { call: dict, node: nodeFromDict(dict), options: identified, instance }
   }
 
   async #sendNow(prepared: Prepared): Promise<AnyResult> {
-    const { call, options, salt } = prepared
+    const { call, options, instance } = prepared
     const context = this.#ownContext()
     // The worker knows the ids that follow from the task, and remembers its children.
     if (context !== null) {
@@ -136,7 +141,7 @@ export class Caller {
       const result = await context.apply(dict, options)
       const said = options.ignore_result ?? dict.options.ignore_result
       const isOne = result !== null && dict.subtask_type === null && this.#isIgnored(dict.task, said)
-      return this.#resultOf(result, salt, isOne ? new Set([result[0][0]]) : undefined)
+      return this.#resultOf(result, instance, isOne ? new Set([result[0][0]]) : undefined)
     }
     const publisher = await this.#deps.connections.publisher.get()
     const plan = this.#plan(prepared)
@@ -201,11 +206,11 @@ export class Caller {
     return this.#deps.tasks.find(task.name) === task || task.name.startsWith('celery.') ? context : null
   }
 
-  #plan({ node, options, salt }: Prepared, current: CurrentTask | null = null): SaltedPlan {
+  #plan({ node, options, instance }: Prepared, current: CurrentTask | null = null): IdentifiedPlan {
     const { replyTo, needsChordMembers } = this.#deps.connections.backend
     const context = { newId, replyTo, needsChordMembers, current }
     const { steps, result } = planNode(node, { options }, context)
-    return { steps, result, salt }
+    return { steps, result, instance }
   }
 
   /** A call cannot undo what its task is declared with: the worker stores nothing then. */
@@ -215,16 +220,16 @@ export class Caller {
     return said === true || ignoreResult === true
   }
 
-  #resultOfPlan({ result, steps, salt }: SaltedPlan): AnyResult {
-    return this.#resultOf(result, salt, ignoredResults(steps, this.#isIgnored))
+  #resultOfPlan({ result, steps, instance }: IdentifiedPlan): AnyResult {
+    return this.#resultOf(result, instance, ignoredResults(steps, this.#isIgnored))
   }
 
-  #resultOf(tuple: ResultTuple | null, salt: string, ignored?: ReadonlySet<string>): AnyResult {
+  #resultOf(tuple: ResultTuple | null, instance: CallInstance, ignored?: ReadonlySet<string>): AnyResult {
     const { access, connections } = this.#deps
     const own =
-      salt === ''
+      instance.text === ''
         ? access
-        : { ...access, backend: async () => viewOfCall(await access.backend(), salt, connections) }
+        : { ...access, backend: async () => viewOfCall(await access.backend(), instance, connections) }
     if (tuple !== null) return resultOfTuple(tuple, own, ignored)
     throw new AppError('TASK_CANVAS_INVALID', 'an empty chain has no result')
   }

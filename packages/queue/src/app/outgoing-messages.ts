@@ -7,7 +7,7 @@ import {
   type SignatureOptions,
 } from '@celeriac/celery'
 import type { Clock, Instant, OutgoingMessage } from '@celeriac/core'
-import { createStamper } from '../identity/stamp-calls.ts'
+import { createIdentifier } from '../identity/identify-calls.ts'
 import { hasLimits } from '../limits/task-limits.ts'
 import { outgoingCall, type UnsaidOfCall } from '../worker/plain/settling/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
@@ -46,7 +46,7 @@ export function outgoingMessages(
     if (known === undefined) settled.set(task, (known = settle(step)))
     return known
   }
-  const stamp = createStamper(options.clock)
+  const identify = createIdentifier(options.clock)
   const isSettled = app.routes === undefined
   const settle = ({ call, delivery }: PublishStep): Settled => {
     const declared = { ...app.taskDefaults, ...tasks.find(call.task)?.declared }
@@ -66,7 +66,7 @@ export function outgoingMessages(
   return (step, now) => {
     const task = isSettled && hasNone(step.delivery) ? tasks.find(step.call.task) : null
     const { delivery, unsaid, isLimited } = task === null ? settle(step) : settledOf(task, step)
-    const call = { ...step.call, headers: stamp(step.call, now, isLimited) }
+    const call = { ...step.call, headers: identify(step.call, now, isLimited) }
     return outgoingCall(
       { kind: 'publish', call: withLaterQueues(call, tasks), delivery },
       settings,

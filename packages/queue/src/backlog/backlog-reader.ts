@@ -1,4 +1,4 @@
-import { callHeader } from '@celeriac/celery'
+import { callHeader, parseIdentity } from '@celeriac/celery'
 import type { Broker, Clock, Instant, JsonObject } from '@celeriac/core'
 import { systemClock, within } from '@celeriac/runtime'
 
@@ -76,7 +76,7 @@ export class BacklogReader {
 }
 
 /** A retry keeps the time of its first attempt, so only its ETA counts. The result is not finite for a call without a time. */
-function readDueTime({ [callHeader]: identity, eta, retries }: JsonObject): number {
-  const madeAt = typeof identity === 'string' && !retries ? Number.parseFloat(identity) : -Infinity
+function readDueTime({ [callHeader]: identity, id, eta, retries }: JsonObject): number {
+  const madeAt = (retries ? null : parseIdentity(identity, id).time) ?? -Infinity
   return Math.max(madeAt, typeof eta === 'string' ? Date.parse(eta) : -Infinity)
 }

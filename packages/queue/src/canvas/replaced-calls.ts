@@ -7,6 +7,7 @@ const replacedCallSchema = z.object({
   id: z.string(),
   task: z.string(),
   queue: z.string(),
+  /** The key of the call. */
   token: z.string(),
   /** When it was made, or 0. Only a later revocation covers its replacement. */
   time: z.number(),

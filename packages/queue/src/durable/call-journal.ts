@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { decodeJson, identifyCall } from '@celeriac/celery'
+import { decodeJson, readIdentity } from '@celeriac/celery'
 import { retryOfHeader } from '@celeriac/contracts/messages'
 import {
   AppError,
@@ -15,7 +15,7 @@ import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import {
   callPrefixOf,
-  CallState,
+  JournalState,
   decodeRecord,
   encodeRecord,
   journalKeyOf,
@@ -36,7 +36,7 @@ const sizeOf = ({ value }: Pick<JournalEntry, 'value'>): number => Buffer.byteLe
 export class CallJournal {
   readonly key: string
   readonly run = randomUUID()
-  state = new CallState()
+  state = new JournalState()
   readonly #task: PlainTask
   readonly #deps: DurableDeps
   readonly #display: CallDisplay
@@ -60,7 +60,7 @@ export class CallJournal {
     const write = { key, run, entries: first.map(encodeRecord), keepMs: keptMs.open, needsRoom: true }
     const { isAccepted, entries } = await this.#deps.journal.write({ ...write, action: 'open' })
     if (!isAccepted) throw new AppError('STORE_UNAVAILABLE', 'Redis is full; raise maxmemory')
-    this.state = new CallState(entries)
+    this.state = new JournalState(entries)
     this.#bytes = entries.reduce((sum, entry) => sum + sizeOf(entry), 0)
     this.#deps.history.noteSteps(this.#task, this.state)
     return entries
@@ -72,14 +72,14 @@ export class CallJournal {
     const head: JournalRecord = { type: 'call', task: call.task, seed: this.run }
     const hasWaited = call.headers[waitedHeader] === this.key
     await this.take(hasWaited ? [] : [...(await this.#readResumed()), head])
-    if (this.state.seed === '')
+    if (this.state.journalId === '')
       throw new StepError(
         'the journal of this call is lost; check that the limit store keeps its data, and call the task again',
       )
-    // A caller that stamps no token can make the same call again.
+    // A caller that sends no identity can make the same call again.
     const isNewCall = !hasWaited && returns === 0 && call.retries === 0
-    if (this.state.end !== null && isNewCall && identifyCall(call).time === null) {
-      this.state = new CallState()
+    if (this.state.end !== null && isNewCall && readIdentity(call).time === null) {
+      this.state = new JournalState()
       this.#bytes = 0
       await this.append([head], 'reset')
     }
@@ -148,17 +148,18 @@ export class CallJournal {
   async #readResumed(): Promise<readonly JournalRecord[]> {
     const { journal, logger } = this.#deps
     const { id, task, headers, retries, replacedTaskNesting } = this.#task.call
-    const { [resumesHeader]: token, [retryOfHeader]: failedId } = headers
+    const { [resumesHeader]: callKey, [retryOfHeader]: failedId } = headers
     if (typeof failedId !== 'string' || retries > 0 || replacedTaskNesting > 0) return []
-    // The scheduler knows no token for a call that was revoked, or whose message was withheld.
-    const prefix = typeof token === 'string' ? callPrefixOf(failedId, token, task) : journalPrefixOf(failedId)
+    // The scheduler knows no key for a call that was revoked, or whose message was withheld.
+    const prefix =
+      typeof callKey === 'string' ? callPrefixOf(failedId, callKey, task) : journalPrefixOf(failedId)
     const { entries = [] } = (await readLatestJournal(journal, prefix)) ?? {}
-    const before = new CallState(entries)
+    const before = new JournalState(entries)
     if (before.task !== task) {
       logger.warn({ task, task_id: id }, 'the retried call has no journal, so it starts at its first step')
       return []
     }
-    if (before.end === 'succeeded' || (before.end === 'replaced' && token === undefined)) return []
+    if (before.end === 'succeeded' || (before.end === 'replaced' && callKey === undefined)) return []
     return entries
       .map(decodeRecord)
       .filter(({ type }) => type !== 'end')

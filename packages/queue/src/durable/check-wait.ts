@@ -12,7 +12,7 @@ import { failureOf } from '../worker/plain/handler-outcome.ts'
 import { answerKeyOf, type Answer } from './children.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { eventKeyOf, readEvent } from './events.ts'
-import { never, type CallState, type Children, type StepState } from './journal-records.ts'
+import { never, type JournalState, type Children, type StepState } from './journal-records.ts'
 import type { StepOutcome } from './step-protocol.ts'
 
 export interface Pending {
@@ -30,7 +30,7 @@ type TimedAnswer = Answer & { readonly at: number }
 /** Finds out whether a sleep, an event or a child is over. `now` was read from the store before this. */
 export async function checkWait(
   step: StepState,
-  state: CallState,
+  state: JournalState,
   now: number,
   deps: DurableDeps,
 ): Promise<WaitCheck> {
@@ -48,7 +48,7 @@ export async function checkWait(
 async function checkChildren(
   step: StepState,
   children: Children,
-  { seed, memberResults }: CallState,
+  { journalId, memberResults }: JournalState,
   now: number,
   deps: DurableDeps,
 ): Promise<WaitCheck> {
@@ -57,12 +57,12 @@ async function checkChildren(
   const answers = await Promise.all(
     children.results.map(async (_, index): Promise<TimedAnswer | null> => {
       const kept = memberResults.get(keys[index])
-      return kept === undefined ? readAnswer(answerKeyOf(seed, step, index), deps) : { ...kept, at: 0 }
+      return kept === undefined ? readAnswer(answerKeyOf(journalId, step, index), deps) : { ...kept, at: 0 }
     }),
   )
   // Members tend to end in their order, so watching the last one wakes the parent only a few times.
   if (answers.includes(null) && now < dueAt)
-    return { watches: [answerKeyOf(seed, step, answers.lastIndexOf(null))] }
+    return { watches: [answerKeyOf(journalId, step, answers.lastIndexOf(null))] }
   const found = await Promise.all(
     children.results.map(async (id, index): Promise<Answer | null> => {
       const answer = answers[index] ?? null

@@ -35,7 +35,7 @@ import type { JournalWrite } from '@celeriac/core'
 import type { RegisteredTask } from '../worker/plain/app/registered-task.ts'
 import { derivedIds } from '../worker/plain/settling/step-runner.ts'
 import { listMemberKeys } from './child-signatures.ts'
-import { digest, type CallState, type Children, type StepState } from './journal-records.ts'
+import { digest, type JournalState, type Children, type StepState } from './journal-records.ts'
 import type { StepOutcome } from './step-protocol.ts'
 
 /** Celery passes only an id to an errback that it does not know. */
@@ -44,11 +44,11 @@ export type Answer = StepOutcome & { readonly failedId?: string }
 /** Answers go through an exchange, because Celery would declare a named queue with other arguments than it has. */
 export const answerExchangeOf = (prefix: string): string => `${prefix}celeriac.steps`
 
-export const answerKeyOf = (seed: string, { name, attempt }: StepState, member: number): string =>
-  `answer:${digest(seed, name, attempt, member)}`
+export const answerKeyOf = (journalId: string, { name, attempt }: StepState, member: number): string =>
+  `answer:${digest(journalId, name, attempt, member)}`
 
 export interface ChildOrder {
-  readonly state: CallState
+  readonly state: JournalState
   readonly step: StepState
   /** Leads to the parent's queue. */
   readonly route: SignatureOptions
@@ -58,11 +58,11 @@ export interface ChildOrder {
 /** Plans the same ids whenever it is repeated, and leaves out members that have succeeded. @throws AppError TASK_CANVAS_INVALID */
 export function planChildren(
   signature: SignatureDict,
-  { state: { seed, memberIds, memberResults }, step, route, keepMs }: ChildOrder,
+  { state: { journalId, memberIds, memberResults }, step, route, keepMs }: ChildOrder,
   context: PlanContext,
 ): { readonly plan: CanvasPlan; readonly children: Children } {
   const withAnswers = (node: Node, member: number): Node => {
-    const kwargs = { answer: answerKeyOf(seed, step, member), keep_ms: keepMs }
+    const kwargs = { answer: answerKeyOf(journalId, step, member), keep_ms: keepMs }
     const answer = (task: string): SignatureDict =>
       nodeToDict(taskNode(task, { kwargs, options: { ...route, ignore_result: true } }))
     const collect = taskNode('celery.accumulate', { kwargs: { index: 0 }, options: route })
@@ -75,7 +75,7 @@ export function planChildren(
   const keys = isGroup ? listMemberKeys(step.name, all) : [digest(step.name)]
   const members = all.map(withAnswers).filter((_, index) => !memberResults.has(keys[index]))
   const node = isGroup ? { ...given, members } : withAnswers(given, 0)
-  const plan = planNode(node, {}, { ...context, newId: derivedIds(answerKeyOf(seed, step, 0)) })
+  const plan = planNode(node, {}, { ...context, newId: derivedIds(answerKeyOf(journalId, step, 0)) })
   if (plan.result === null) throw new TypeError('an empty chain has no result')
   const newIds = (plan.result[1] ?? [plan.result]).map(([[id]]) => id)
   const results = keys.map((key) => (memberResults.has(key) ? memberIds.get(key) : newIds.shift()) ?? '')

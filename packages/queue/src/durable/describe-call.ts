@@ -1,5 +1,5 @@
 import type { AppJournal } from '../journal/app-journal.ts'
-import { CallState, journalPrefixOf, never, type CallEnd, type StepState } from './journal-records.ts'
+import { JournalState, journalPrefixOf, never, type CallEnd, type StepState } from './journal-records.ts'
 import { readLatestJournal } from './latest-journal.ts'
 import type { StepKind } from './step-protocol.ts'
 
@@ -39,7 +39,7 @@ export async function describeDurableCall(
   if (!journal.isAvailable) return null
   const latest = await readLatestJournal(journal, journalPrefixOf(callId))
   if (latest === undefined || latest.entries.length === 0) return null
-  const { task, end, steps } = new CallState(latest.entries)
+  const { task, end, steps } = new JournalState(latest.entries)
   return {
     task,
     state: end ?? (latest.isWaiting ? 'waiting' : 'active'),
@@ -47,7 +47,7 @@ export async function describeDurableCall(
   }
 }
 
-export const describeSteps = ({ steps, end }: Pick<CallState, 'steps' | 'end'>): StepDescription[] =>
+export const describeSteps = ({ steps, end }: Pick<JournalState, 'steps' | 'end'>): StepDescription[] =>
   [...steps.values()].map((step) => ({
     name: step.label,
     kind: step.kind,

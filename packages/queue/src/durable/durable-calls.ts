@@ -161,9 +161,13 @@ export class DurableCalls {
       logger,
       serializer,
     })
-    await revocations.keep(ids, clock.now() + 1)
+    // Every worker gets the same time, so that none takes the step's next attempt for revoked.
+    const at = this.#deps.revoked.timeOfNewCall()
+    await revocations.keep(ids, at)
     try {
-      await patience.call(() => control.revoke(ids, { terminate }))
+      await patience.call(() =>
+        control.broadcast('revoke', { task_id: ids, terminate, signal: 'SIGTERM', revoked_at: at }),
+      )
     } finally {
       await control.stop()
     }

@@ -82,7 +82,12 @@ export class DurableRun {
     try {
       if (this.#hasEnded || (this.#state !== 'new' && this.#state !== 'open')) return { kind: 'leave' }
       if (request.kind === 'suspend') this.#state = 'suspended'
-      else return { kind: 'steps', steps: await this.#perform(request, host), seed: this.#journal.state.seed }
+      else
+        return {
+          kind: 'steps',
+          steps: await this.#perform(request, host),
+          journalId: this.#journal.state.journalId,
+        }
     } catch (error) {
       if (error instanceof TakenOver) this.#state = 'taken_over'
       else if (error instanceof Abandoned) this.#state = 'abandoned'
@@ -143,7 +148,7 @@ export class DurableRun {
     try {
       // Middleware or the schema has ended the call. The journal is opened all the same, so that a retry finds its steps.
       if (this.#state === 'new') await this.#journal.open().catch(() => undefined)
-      if (this.#journal.state.seed === '') return end
+      if (this.#journal.state.journalId === '') return end
       await recordEnd(this.#journal, this.#task, end, this.#failed, this.#deps)
       this.#keepMs = findKeepMs(this.#journal, end, this.#deps.clock.now())
       return end

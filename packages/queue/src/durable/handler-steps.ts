@@ -183,7 +183,7 @@ export class HandlerSteps {
   }
 
   async #work(name: string, work: Parameters<DurableContext['step']>[1]): Promise<StepOutcome> {
-    const key = hash('sha256', `${this.#replay.seed}/${name}`).slice(0, 32)
+    const key = hash('sha256', `${this.#replay.journalId}/${name}`).slice(0, 32)
     let value: unknown
     try {
       value = await insideStep.run(this, work, { key })

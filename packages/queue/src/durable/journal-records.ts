@@ -1,6 +1,6 @@
 /** The format of a durable call's journal. Waiting calls outlive releases, so records may only gain optional fields. */
 import { hash } from 'node:crypto'
-import { decodeJson, encodeJson, identifyCall, type TaskCall } from '@celeriac/celery'
+import { callKeyOf, decodeJson, encodeJson, type TaskCall } from '@celeriac/celery'
 import type { JournalEntry } from '@celeriac/core'
 import type { StepKind, StepOutcome } from './step-protocol.ts'
 
@@ -45,7 +45,7 @@ export type CallEnd = 'succeeded' | 'failed' | 'revoked' | 'replaced'
 
 /** The records of one step add up to its state. */
 export type JournalRecord =
-  /** The ids of children and the keys of steps are derived from the seed. */
+  /** The ids of children and the keys of steps are derived from the journal's id, which is stored as `seed`. */
   | { readonly type: 'call'; readonly task: string; readonly seed: string }
   | ({ readonly type: 'began' | 'sent' | 'ended' | 'blamed' } & StepState)
   | { readonly type: 'end'; readonly state: CallEnd }
@@ -57,12 +57,11 @@ export const digest = (...parts: readonly (string | number)[]): string =>
 export const journalPrefixOf = (callId: string): string => `call:${digest(callId)}`
 
 /** A call and its replacements share this. */
-export const callPrefixOf = (callId: string, token: string, task: string): string =>
-  journalPrefixOf(callId) + digest(token, task)
+export const callPrefixOf = (callId: string, callKey: string, task: string): string =>
+  journalPrefixOf(callId) + digest(callKey, task)
 
 export const journalKeyOf = (call: TaskCall): string =>
-  callPrefixOf(call.id, identifyCall(call).token, call.task) +
-  String(call.replacedTaskNesting).padStart(9, '0')
+  callPrefixOf(call.id, callKeyOf(call), call.task) + String(call.replacedTaskNesting).padStart(9, '0')
 
 export const encodeRecord = (record: JournalRecord): Omit<JournalEntry, 'at'> => ({
   name: 'name' in record ? `${record.type}:${digest(record.name, record.attempt)}` : record.type,
@@ -73,9 +72,10 @@ export const decodeRecord = ({ value }: Pick<JournalEntry, 'value'>): JournalRec
   decodeJson(value) as unknown as JournalRecord
 
 /** The sum of a journal's records. */
-export class CallState {
+export class JournalState {
   task = ''
-  seed = ''
+  /** A retry from the failure list keeps it, so that its steps keep their keys. */
+  journalId = ''
   end: CallEnd | null = null
   /** The latest attempt of each step. Those with an outcome are in the order of their outcomes. */
   readonly steps = new Map<string, StepState & { readonly at: number }>()
@@ -89,7 +89,7 @@ export class CallState {
   }
 
   add(record: JournalRecord, at: number): void {
-    if (record.type === 'call') [this.task, this.seed] = [record.task, record.seed]
+    if (record.type === 'call') [this.task, this.journalId] = [record.task, record.seed]
     else if (record.type === 'end') this.end ??= record.state
     else {
       const { keys = [], results = [] } = (record.type === 'sent' && record.children) || {}

@@ -1,6 +1,6 @@
 import { wordsOf, type CanvasPlan, type SignatureDict } from '@celeriac/celery'
 import { isPrivate } from '../history/shared-outcomes.ts'
-import { saltChild } from '../identity/salt-canvas.ts'
+import { identifyChild } from '../identity/identify-canvas.ts'
 import { Abandoned } from '../worker/delivery/patience.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { markSensitive } from '../worker/plain/settling/sensitive-steps.ts'
@@ -64,7 +64,7 @@ export class OpenWaits {
     const { state, run } = this.#journal
     const step = state.steps.get(name)
     step?.children?.results.forEach((_, member) => {
-      const key = answerKeyOf(state.seed, step, member)
+      const key = answerKeyOf(state.journalId, step, member)
       this.#deps.journal.write({ key, action: 'open', run, entries: [], keepMs: 0 }).catch(() => undefined)
     })
   }
@@ -117,8 +117,10 @@ export class OpenWaits {
     }
     const order = { state: this.#journal.state, step, route, keepMs: Math.ceil(timeoutMs) + keptMs.event }
     try {
-      const [salted] = saltChild(this.#task.call, signature, {})
-      return planChildren(isHidden ? (hideArguments(salted) as SignatureDict) : salted, order, runner.context)
+      const now = this.#deps.revoked.timeOfNewCall()
+      const occasion = answerKeyOf(order.state.journalId, step, 0)
+      const [child] = identifyChild(this.#task.call, [signature, {}], now, occasion)
+      return planChildren(isHidden ? (hideArguments(child) as SignatureDict) : child, order, runner.context)
     } catch (error) {
       throw explainUnsent(step, error)
     }

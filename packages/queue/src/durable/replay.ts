@@ -26,7 +26,7 @@ const trustMs = 250
 type Ending = { readonly value: unknown } | { readonly error: unknown }
 
 export class Replay {
-  seed = ''
+  journalId = ''
   ending: Ending | null = null
   /** The steps whose promises the handler waits for. A wait that it has only begun does not suspend it. */
   readonly #awaited = new Set<string>()
@@ -197,7 +197,7 @@ export class Replay {
       throw error
     }
     this.#askedAt = askedAt
-    this.seed = reply.seed
+    this.journalId = reply.journalId
     for (const step of reply.steps) {
       this.#known.set(step.name, { ...step, position: this.#ready.push(undefined) - 1 })
       this.#offer(step.name)

@@ -42,7 +42,7 @@ export type StepRequest =
 
 export type StepReply =
   /** The outcomes are in the journal's order. */
-  | { readonly kind: 'steps'; readonly seed: string; readonly steps: readonly KnownStep[] }
+  | { readonly kind: 'steps'; readonly journalId: string; readonly steps: readonly KnownStep[] }
   /** The call goes on in another run. */
   | { readonly kind: 'leave' }
   | { readonly kind: 'fault'; readonly message: string }

@@ -6,7 +6,7 @@ import type { RetriedCall } from './retry/retry-plan.ts'
 import type { FailureRecord } from './stored-failure.ts'
 
 export const toRetriedCall = (record: FailureRecord): RetriedCall => ({
-  token: record.token,
+  callKey: record.token,
   taskId: record.id,
   name: record.name,
   state: 'failed',

@@ -35,8 +35,8 @@ export class FailureWriter {
     this.#node = node
   }
 
-  async add(record: HistoryRecord, token: string): Promise<void> {
-    const failure = toStoredFailure(record, token)
+  async add(record: HistoryRecord, callKey: string): Promise<void> {
+    const failure = toStoredFailure(record, callKey)
     await this.attempt(() => this.#batches.add(failure))
   }
 

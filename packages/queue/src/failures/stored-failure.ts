@@ -13,22 +13,22 @@ export const toKey = (...parts: readonly unknown[]): string =>
   hash('sha256', JSON.stringify(parts), 'base64url').slice(0, 22)
 
 /** A redelivery gives the same key, so a call is listed once. */
-export const toStoredFailure = (record: HistoryRecord, token: string): StoredFailure => ({
-  key: toKey(record.id, token),
+export const toStoredFailure = (record: HistoryRecord, callKey: string): StoredFailure => ({
+  key: toKey(record.id, callKey),
   callId: record.id,
   task: record.name,
   at: Math.floor(record.at),
-  value: JSON.stringify({ ...record, token }),
+  value: JSON.stringify({ ...record, token: callKey }),
 })
 
-/** A retry needs the call's token also if the message was withheld. */
+/** `token` is the call's key, which a retry needs also if the message was withheld. */
 export type FailureRecord = HistoryRecord & { readonly token?: string }
 
 export const readRecord = ({ value }: StoredFailure): FailureRecord => JSON.parse(value) as FailureRecord
 
 export const toRetryPrefix = (callId: string): string => `retry:${toKey(callId)}:`
 
-/** Names the journal of a failure's one retry. The time tells apart equal calls from Python, which share a token. */
+/** Names the journal of a failure's one retry. The time tells apart equal calls from Python, which share a key. */
 export const toRetryKey = ({ callId, at, key }: StoredFailure): string =>
   `${toRetryPrefix(callId)}${at}:${key}`
 

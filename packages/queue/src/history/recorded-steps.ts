@@ -1,13 +1,13 @@
 import { historyLimits, toStorableText, type HistoryRecord } from '@celeriac/contracts/messages'
 import { describeSteps } from '../durable/describe-call.ts'
-import type { CallState } from '../durable/journal-records.ts'
+import type { JournalState } from '../durable/journal-records.ts'
 import { toName } from './attempt-record.ts'
 
 /**
  * Selects the steps that wait, and the latest others. Each record stands alone, because records can be lost. Its size is
  * bounded, because a call sends one at every wait. The journal's texts are masked already.
  */
-export function selectSteps(journal: CallState): HistoryRecord['steps'] {
+export function selectSteps(journal: JournalState): HistoryRecord['steps'] {
   const steps = describeSteps(journal)
   if (steps.length === 0) return undefined
   const byImportance = steps.toSorted((a, b) => Number(a.state === 'waiting') - Number(b.state === 'waiting'))

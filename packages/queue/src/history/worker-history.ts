@@ -1,8 +1,8 @@
-import { exceptionOf, identifyCall, type MessageCodec, type TaskMeta, type TaskValue } from '@celeriac/celery'
+import { callKeyOf, exceptionOf, type MessageCodec, type TaskMeta, type TaskValue } from '@celeriac/celery'
 import { retryOfHeader, type HistoryRecord, type HistoryState } from '@celeriac/contracts/messages'
 import type { AppError, CallError, Clock, Delivery } from '@celeriac/core'
 import { errorTypeOf } from '@celeriac/runtime'
-import { waitedHeader, type CallState } from '../durable/journal-records.ts'
+import { waitedHeader, type JournalState } from '../durable/journal-records.ts'
 import { answersStep } from '../failures/answers-step.ts'
 import type { FailureWriter } from '../failures/failure-writer.ts'
 import { unknownTaskLabel } from '../worker/plain/metrics.ts'
@@ -56,7 +56,7 @@ export class WorkerHistory {
   readonly #running = new WeakSet<PlainTask>()
   /** Their progress or steps have changed since their last record. */
   readonly #changed = new WeakSet<PlainTask>()
-  readonly #journals = new WeakMap<PlainTask, CallState>()
+  readonly #journals = new WeakMap<PlainTask, JournalState>()
   readonly #progress = new WeakMap<PlainTask, TaskValue>()
   #cancelWatch: (() => void) | null = null
 
@@ -87,7 +87,7 @@ export class WorkerHistory {
   }
 
   /** The further records of a durable call describe these steps. While it runs, one is sent once a second at most. */
-  noteSteps(task: PlainTask, journal: CallState): void {
+  noteSteps(task: PlainTask, journal: JournalState): void {
     this.#journals.set(task, journal)
     this.#changed.add(task)
     this.watchRunning()
@@ -188,7 +188,7 @@ export class WorkerHistory {
 
   async #keep(task: PlainTask, build: () => HistoryRecord): Promise<void> {
     try {
-      if (!answersStep(task.call)) await this.failures?.add(build(), identifyCall(task.call).token)
+      if (!answersStep(task.call)) await this.failures?.add(build(), callKeyOf(task.call))
     } catch (error) {
       this.#options.logger.warn(
         { exc_type: errorTypeOf(error), task_id: task.id },

@@ -2,7 +2,7 @@
 import { headersSentAgain } from '@celeriac/broker'
 import {
   decodeTaskCall,
-  identifyCall,
+  callKeyOf,
   type MessageCodec,
   type Mutable,
   type TaskCall,
@@ -19,8 +19,8 @@ import {
 } from '@celeriac/contracts/messages'
 import type { AppError, CallError, Delivery, Instant, JsonObject } from '@celeriac/core'
 import type { ReplacedCall } from '../canvas/replaced-calls.ts'
-import { causesHeader, journalHeader, tokenHeader } from '../failures/failure-headers.ts'
-import { stampReceived } from '../identity/stamp-calls.ts'
+import { causesHeader, journalHeader, callKeyHeader } from '../failures/failure-headers.ts'
+import { identifyReceived } from '../identity/identify-calls.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { TaskEnd } from '../worker/plain/settling/settlement.ts'
 import { attemptRecord, toInstant, toName } from './attempt-record.ts'
@@ -51,7 +51,9 @@ export function readSentCall(
   codec: MessageCodec,
 ): TaskCall {
   const isSmall = delivery.body.byteLength <= historyLimits.messageBody
-  return isSmall && startedAt !== null ? stampReceived(decodeTaskCall(delivery, codec), delivery.body) : call
+  return isSmall && startedAt !== null
+    ? identifyReceived(decodeTaskCall(delivery, codec), delivery.body)
+    : call
 }
 
 export function taskRecord(
@@ -89,9 +91,7 @@ export function taskRecord(
   if (!keepsMessage) return record
   const { withheld } = display.secrets
   const notes =
-    failures && state !== 'revoked'
-      ? { [tokenHeader]: identifyCall(task.call).token, [journalHeader]: true }
-      : {}
+    failures && state !== 'revoked' ? { [callKeyHeader]: callKeyOf(task.call), [journalHeader]: true } : {}
   record.message = withheld === null && isSmall ? storedMessage(delivery, notes) : undefined
   if (record.message === undefined) record.message_omitted = withheld ?? 'too_large'
   return record

@@ -1,4 +1,4 @@
-import { readStamp, type TaskCall } from '@celeriac/celery'
+import { readIdentity, type TaskCall } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
 import { z } from 'zod'
 
@@ -67,7 +67,7 @@ export interface CallTimes {
 }
 
 export function readTimes(call: TaskCall): CallTimes {
-  const { time, isDeferred } = readStamp(call)
+  const { time, isDeferred } = readIdentity(call)
   const text = call.headers[sentHeader]
   const given = typeof text === 'string' ? Number.parseFloat(text) : Number.NaN
   const madeAt = Number.isFinite(given) ? given : time

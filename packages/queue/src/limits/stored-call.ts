@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { headersSentAgain, identityOf } from '@celeriac/broker'
-import { readStamp } from '@celeriac/celery'
+import { readIdentity } from '@celeriac/celery'
 import type { CallPlace, LineClaim, ClaimEnd, Delivery } from '@celeriac/core'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { noteHeader, type CallNote } from './call-note.ts'
@@ -11,7 +11,7 @@ export const entryPrefixOf = (taskId: string): string => hash('sha256', taskId, 
 
 /** A message that is delivered twice gets the same id. Another call with the same task id gets its own. */
 export function entryIdOf({ key, name, queue, call, deliveries }: PlainTask): string {
-  const head = Buffer.from(JSON.stringify([key, name, queue, call.eta, readStamp(call).salt]))
+  const head = Buffer.from(JSON.stringify([key, name, queue, call.eta, readIdentity(call).instance.text]))
   const digest = hash('sha256', Buffer.concat([head, deliveries[0].body]), 'base64url')
   return entryPrefixOf(call.id) + digest.slice(0, 12)
 }

@@ -1,7 +1,7 @@
-import { doubtMark, isReplacingSalt, readSaltTime, readyStates, type TaskMeta } from '@celeriac/celery'
+import { readyStates, type CallInstance, type TaskMeta } from '@celeriac/celery'
 import { isAppError, type Clock } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { copyIdOf, saltOfMeta } from './own-results.ts'
+import { copyIdOf, instanceOfMeta } from './own-results.ts'
 import type { ResultBackend } from './result-backend.ts'
 import type { OnMeta, OnUnreadable } from './watchers.ts'
 
@@ -19,8 +19,8 @@ const takenIdAdvice =
   'use a new taskId, forget() the old result before you call, or read the first result with app.result(id)'
 
 /** Shows a backend as the handles of one call see it: without the states of other calls that have the same ids. */
-export function viewOfCall(backend: ResultBackend, salt: string, app: WaitingApp): ResultBackend {
-  const view = new CallView(backend, salt, app)
+export function viewOfCall(backend: ResultBackend, instance: CallInstance, app: WaitingApp): ResultBackend {
+  const view = new CallView(backend, instance, app)
   return new Proxy(backend, {
     get(_, name): unknown {
       const owner = name in view ? view : backend
@@ -32,14 +32,14 @@ export function viewOfCall(backend: ResultBackend, salt: string, app: WaitingApp
 
 class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'explainWait'> {
   readonly #backend: ResultBackend
-  readonly #salt: string
+  readonly #instance: CallInstance
   readonly #app: WaitingApp
   /** These ids hold another call's success, and no worker has stored a state of this call. */
   readonly #takenIds = new Set<string>()
 
-  constructor(backend: ResultBackend, salt: string, app: WaitingApp) {
+  constructor(backend: ResultBackend, instance: CallInstance, app: WaitingApp) {
     this.#backend = backend
-    this.#salt = salt
+    this.#instance = instance
     this.#app = app
   }
 
@@ -47,7 +47,7 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
     const stored = await this.#backend.find(this.#withCopies(taskIds))
     const found = new Map<string, TaskMeta>()
     for (const id of taskIds) {
-      const meta = this.#choose(stored.get(id), stored.get(copyIdOf(id, this.#salt)))
+      const meta = this.#choose(stored.get(id), stored.get(copyIdOf(id, this.#instance)))
       if (meta !== undefined) found.set(id, { ...meta, task_id: id })
       if (meta === undefined && stored.get(id)?.status === 'SUCCESS') this.#takenIds.add(id)
       else this.#takenIds.delete(id)
@@ -58,7 +58,7 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
   async watch(taskIds: readonly string[], onMeta: OnMeta, onUnreadable?: OnUnreadable): Promise<() => void> {
     const removals = new Map<string, () => void>()
     const onState = (meta: TaskMeta): void => {
-      if (saltOfMeta(meta) === this.#salt) onMeta(meta)
+      if (instanceOfMeta(meta)?.text === this.#instance.text) onMeta(meta)
       else if (readyStates.has(meta.status))
         removals.set(meta.task_id, this.#watchCopy(meta.task_id, onMeta, onUnreadable))
     }
@@ -112,7 +112,7 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
     const look = async (): Promise<void> => {
       try {
         tell((await this.find([id])).get(id))
-        if (!isOver) unwatch ??= await this.#backend.watch([copyIdOf(id, this.#salt)], tell, onUnreadable)
+        if (!isOver) unwatch ??= await this.#backend.watch([copyIdOf(id, this.#instance)], tell, onUnreadable)
       } catch (error) {
         if (!isAppError(error) || !error.retryable) onUnreadable?.(error)
       }
@@ -127,17 +127,18 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
   }
 
   #withCopies(taskIds: readonly string[]): readonly string[] {
-    return taskIds.flatMap((id) => [id, copyIdOf(id, this.#salt)])
+    return taskIds.flatMap((id) => [id, copyIdOf(id, this.#instance)])
   }
 
   #choose(underId: TaskMeta | undefined, copy: TaskMeta | undefined): TaskMeta | undefined {
     if (underId === undefined) return copy
-    const salt = saltOfMeta(underId)
+    const owner = instanceOfMeta(underId)
     // A state that cannot be attributed may be this call's, and no other would follow it.
-    if (salt === null || salt.startsWith(doubtMark)) return copy ?? underId
-    if (salt === this.#salt && readyStates.has(underId.status)) return underId
-    const isReplacement = isReplacingSalt(salt) && (readSaltTime(salt) ?? 0) > (readSaltTime(this.#salt) ?? 0)
+    if (owner === null || owner.isUncertain) return copy ?? underId
+    const isOwn = owner.text === this.#instance.text
+    if (isOwn && readyStates.has(underId.status)) return underId
+    const isReplacement = owner.isReplacing && (owner.appliedAt ?? 0) > (this.#instance.appliedAt ?? 0)
     if (copy !== undefined && readyStates.has(copy.status)) return copy
-    return salt === this.#salt || isReplacement ? underId : copy
+    return isOwn || isReplacement ? underId : copy
   }
 }

@@ -3,13 +3,13 @@
  * under a key of its own whenever the id cannot keep its state. Calls with other ids cost no further read or write.
  */
 import {
-  deriveSalt,
-  isReplacingSalt,
-  parseStamp,
-  readSaltTime,
-  readStamp,
+  deriveInstance,
+  onlyInstance,
+  parseIdentity,
+  readIdentity,
   readyStates,
   writeIdentity,
+  type CallInstance,
   type TaskCall,
   type TaskMeta,
 } from '@celeriac/celery'
@@ -18,37 +18,39 @@ import { madeAt } from '../revocation/call-time.ts'
 import type { ResultBackend, StoredResult } from './result-backend.ts'
 import { isSharedBackend } from './revocation-records.ts'
 
-export const copyIdOf = (taskId: string, salt: string): string => `call.${deriveSalt(salt, taskId)}`
+export const copyIdOf = (taskId: string, { text }: CallInstance): string =>
+  `call.${deriveInstance(text, taskId).text}`
 
 /** It is null for a state that a Python worker or an older release has stored. */
-export const saltOfMeta = ({ celeriac_call: stamp, task_id: id }: TaskMeta): string | null =>
-  stamp === undefined ? null : parseStamp(stamp, id).salt
+export const instanceOfMeta = ({ celeriac_call: text, task_id: id }: TaskMeta): CallInstance | null =>
+  text === undefined ? null : parseIdentity(text, id).instance
 
 /** Gives the `celeriac_call` of the states that a call stores, for itself or for the rest of its canvas. */
-export function writeResultStamp(call: TaskCall): string {
-  const { time, salt } = readStamp(call)
-  return writeIdentity(time, salt)
+export function identifyResult(call: TaskCall): string {
+  const { time, instance } = readIdentity(call)
+  return writeIdentity({ time, instance })
 }
 
-const hasChosenId = (meta: TaskMeta): boolean => meta.celeriac_call?.includes('@') === true
+const chosenAt = (meta: TaskMeta): number => instanceOfMeta(meta)?.appliedAt ?? Number.NEGATIVE_INFINITY
 
-const chosenAt = (meta: TaskMeta): number => readSaltTime(saltOfMeta(meta) ?? '') ?? Number.NEGATIVE_INFINITY
+const hasChosenId = (meta: TaskMeta): boolean => Number.isFinite(chosenAt(meta))
 
 export const copyMeta = (meta: TaskMeta): TaskMeta => ({
   ...meta,
-  task_id: copyIdOf(meta.task_id, saltOfMeta(meta) ?? ''),
+  task_id: copyIdOf(meta.task_id, instanceOfMeta(meta) ?? onlyInstance),
 })
 
 /** A failure always needs a copy, because the end of any later call overwrites it. */
 export function needsCopy(meta: TaskMeta, stored: TaskMeta | undefined): boolean {
   if (!hasChosenId(meta)) return false
   if (meta.status === 'FAILURE' || meta.status === 'REVOKED') return true
-  return stored !== undefined && readyStates.has(stored.status) && saltOfMeta(stored) !== saltOfMeta(meta)
+  if (stored === undefined || !readyStates.has(stored.status)) return false
+  return instanceOfMeta(stored)?.text !== instanceOfMeta(meta)?.text
 }
 
 /** A call that was running when it was replaced can end after the caller has cleared its id. */
 export const displaces = (meta: TaskMeta, stored: TaskMeta | undefined): boolean =>
-  stored !== undefined && isReplacingSalt(saltOfMeta(meta) ?? '') && chosenAt(stored) < chosenAt(meta)
+  stored !== undefined && instanceOfMeta(meta)?.isReplacing === true && chosenAt(stored) < chosenAt(meta)
 
 export async function storeWithCopies(
   backend: ResultBackend,
@@ -87,13 +89,13 @@ export async function findOwnEnd(
   reader: Pick<ResultBackend, 'find'>,
   call: TaskCall,
 ): Promise<TaskMeta | undefined> {
-  const { salt } = readStamp(call)
-  const ids = readSaltTime(salt) === null ? [call.id] : [call.id, copyIdOf(call.id, salt)]
+  const { instance } = readIdentity(call)
+  const ids = instance.appliedAt === null ? [call.id] : [call.id, copyIdOf(call.id, instance)]
   const found = await reader.find(ids)
   const isOwn = (meta: TaskMeta): boolean => {
-    if (meta.celeriac_call !== undefined) return saltOfMeta(meta) === salt
-    // Without a stamp only the time tells, and not even that for a replacement, whose predecessor may have been running.
-    return !isReplacingSalt(salt) && !(Date.parse(meta.date_done ?? '') + 1 < madeAt(call))
+    if (meta.celeriac_call !== undefined) return instanceOfMeta(meta)?.text === instance.text
+    // Without an identity only the time tells, and not even that for a replacement, whose predecessor may have been running.
+    return !instance.isReplacing && !(Date.parse(meta.date_done ?? '') + 1 < madeAt(call))
   }
   const ends = ids.toReversed().flatMap((id) => found.get(id) ?? [])
   const end = ends.find((meta) => readyStates.has(meta.status) && isOwn(meta))

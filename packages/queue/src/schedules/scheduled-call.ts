@@ -26,7 +26,7 @@ export const resentHeader = 'celeriac_resent'
 const idNamespace = '6f1d5c0e-8a47-4b39-9d52-3c7e0b6a41f8'
 
 /**
- * Publishes the call of one due time. Its id, token and time are the same whichever worker sends it.
+ * Publishes the call of one due time. Its id and time are the same whichever worker sends it.
  * @throws AppError BROKER_UNROUTABLE, BROKER_UNAVAILABLE
  */
 export async function publishScheduledCall(
@@ -42,7 +42,7 @@ export async function publishScheduledCall(
   if (step?.kind !== 'publish') throw new TypeError('the call of one task is one publication')
   const headers = {
     [dueHeader]: isoOf(dueAt),
-    [callHeader]: writeIdentity(dueAt),
+    [callHeader]: writeIdentity({ time: dueAt }),
     ...(isResent && { [resentHeader]: true }),
   }
   const message = app.messageOf({ ...step, call: { ...step.call, headers } }, clock.now())

@@ -116,3 +116,24 @@ it.each([null, 0, 8])('takes a corrected event, %s days after the retry', async 
   await queue.advance(0)
   expect(await result.meta()).toMatchObject({ status: 'SUCCESS', result: 3 })
 })
+
+it('runs the failed step of a child with a chosen id again when its parent retries', async () => {
+  const handler = ({ payment }, ctx) => ctx.call('pay', payment.s({ card: 'visa' }).set({ taskId: 'x' }))
+  const { start, queue, broken, ran } = await setup(handler, { retryFor: [Error], defaultRetryDelay: 10 })
+  await start()
+  broken.clear()
+  await queue.drain()
+  expect(ran).toEqual(['visa', 'bad'])
+})
+
+it.each(['call', 'apply'])('ctx.%s can use an id again that was revoked before', async (method) => {
+  const handler = ({ child }, ctx) => {
+    const signature = child.s('late').set({ taskId: 'x', countdown: ctx.request.retries === 0 ? 100 : 0 })
+    return method === 'call' ? ctx.call('c', signature, { timeout: 60 }) : ctx.apply(signature)
+  }
+  const { app, start, queue, ran } = await setup(handler, { retryFor: [Error], defaultRetryDelay: 0 })
+  if (method === 'apply') await app.result('x').revoke()
+  await start()
+  await queue.drain()
+  expect(ran).toEqual(['late'])
+})

@@ -1,4 +1,4 @@
-import { identifyCall } from '@celeriac/celery'
+import { callKeyOf, readIdentity } from '@celeriac/celery'
 import { createLogger } from '@celeriac/runtime'
 import { chain } from '@celeriac/tasks'
 import { expect, onTestFinished, test } from 'vitest'
@@ -117,7 +117,8 @@ test('a retry keeps the token and the time, and a call that is given its headers
   const seen = []
   const task = app.task('task', z.tuple([]), async (_, context) => {
     const { request } = context
-    if (seen.push(identifyCall(request)) === 1) context.retry({ countdown: 1, options: { headers: {} } })
+    if (seen.push({ token: callKeyOf(request), time: readIdentity(request).time }) === 1)
+      context.retry({ countdown: 1, options: { headers: {} } })
     if (seen.length === 2) await task.applyAsync({ headers: request.headers })
   })
   await startWorker()

@@ -1,8 +1,8 @@
 /** These texts outlast a deploy in limit stores and brokers, so every later release must read them. Never edit one. */
-import { identifyCall, readTask } from '@celeriac/celery'
+import { callKeyOf, readIdentity, readTask } from '@celeriac/celery'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { stampReceived } from '../../src/identity/stamp-calls.ts'
+import { identifyReceived } from '../../src/identity/identify-calls.ts'
 import { copyIdOf } from '../../src/result/own-results.ts'
 import { limitedApp } from './limited-app.ts'
 
@@ -91,13 +91,14 @@ test.each([
   [`1700000000000.0000 ${salt} another id`, 'my album', null],
   ['yesterday', 'my album', null],
 ])('the stamp "%s" is read', (stamp, token, time) => {
-  expect(identifyCall({ id: 'my album', headers: { celeriac_call: stamp } })).toEqual({ token, time })
+  const call = { id: 'my album', headers: { celeriac_call: stamp } }
+  expect([callKeyOf(call), readIdentity(call).time]).toEqual([token, time])
 })
 
 test('a message without a stamp keeps its token, and the copy of a result its key', () => {
   const body = Buffer.from(message.body, 'base64')
-  const call = stampReceived(readTask(message, JSON.parse(body.toString())), body)
-  expect([identifyCall(call).token, copyIdOf('album', salt)]).toMatchInlineSnapshot(`
+  const call = identifyReceived(readTask(message, JSON.parse(body.toString())), body)
+  expect([callKeyOf(call), copyIdOf('album', { text: salt })]).toMatchInlineSnapshot(`
     [
       "album/29Qfngvt9d4SG_gE@1700000000000.0010!",
       "call.BxtOlh-fwJC0JHJy",

@@ -105,7 +105,7 @@ function messageOf(
     timelimit: [task.timeLimitS, task.softTimeLimitS] as const,
     origin: name,
     // The time is that of the transaction which fired the schedule.
-    headers: { [callHeader]: writeIdentity(createdAt, '', id, true) },
+    headers: { [callHeader]: writeIdentity({ time: createdAt, isDeferred: true, id }) },
     ignoreResult: task.ignoreResult,
     priority: task.priority,
   }

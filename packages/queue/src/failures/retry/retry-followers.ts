@@ -102,7 +102,7 @@ export function renewFollowers(embed: TaskObject, retryId: string): TaskObject {
   return mapMembers(embed, Object.keys(noFollowers), renewEach)
 }
 
-/** The stamp and the flow describe the old call. The step that had a replaced call's id is the retry of that call. */
+/** The identity and the flow describe the old call. The step that had a replaced call's id is the retry of that call. */
 function renewHeaders(headers: TaskObject, oldId: TaskValue | undefined): TaskObject {
   const replaced = readReplacedCalls({ headers }).find(({ id }) => id === oldId)
   return { ...without(headers, callHeader, flowHeader), ...(replaced && { [retryOfHeader]: replaced.id }) }

@@ -21,7 +21,7 @@ import { retryOfHeader, type HistoryMessage } from '@celeriac/contracts/messages
 import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
 import { derivedId } from '@celeriac/runtime'
 import { answersStep } from '../answers-step.ts'
-import { causesHeader, journalHeader, resumesHeader, tokenHeader } from '../failure-headers.ts'
+import { causesHeader, journalHeader, resumesHeader, callKeyHeader } from '../failure-headers.ts'
 import { isPresumed, unfinishedStates } from './call-states.ts'
 import { hasNewArguments, readArguments } from './given-arguments.ts'
 import { isReservedQueue } from './reserved-queues.ts'
@@ -42,7 +42,7 @@ export type RetriedCall = Pick<
   'taskId' | 'name' | 'state' | 'source' | 'queue' | 'reason'
 > &
   Pick<RecordedCallDetails, 'rootId' | 'parentId' | 'args' | 'kwargs' | 'message'> & {
-    readonly token?: string | undefined
+    readonly callKey?: string | undefined
   }
 
 export interface RetryPlan {
@@ -105,7 +105,7 @@ export function planRetry(
   const queue = options.queue ?? call.queue
   if (queue === null) return 'queue_unknown'
   if (queue !== call.queue && isReservedQueue(queue, prefix)) return 'queue_reserved'
-  const token = typeof stored === 'string' ? call.token : stored.headers[tokenHeader]
+  const callKey = typeof stored === 'string' ? call.callKey : stored.headers[callKeyHeader]
 
   const toMessage = (id: string, now?: number, replyTo: string | null = null): OutgoingMessage => {
     const rootId = call.rootId === null || call.rootId === taskId ? id : call.rootId
@@ -122,9 +122,9 @@ export function planRetry(
     Object.assign(
       message.headers,
       content.headers,
-      defined({ [retryOfHeader]: taskId, [resumesHeader]: token }),
+      defined({ [retryOfHeader]: taskId, [resumesHeader]: callKey }),
     )
-    if (now !== undefined) message.headers[callHeader] = writeIdentity(now, '', id)
+    if (now !== undefined) message.headers[callHeader] = writeIdentity({ time: now, id })
     if (signer !== null) message.headers[signatureHeader] = signer.sign(message)
     return { ...message, maxBytes: maxTaskBytes }
   }

@@ -1,4 +1,4 @@
-import type { Clock } from '@celeriac/core'
+import type { Clock, Instant } from '@celeriac/core'
 import { z } from 'zod'
 import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
 import type { Revocation } from '../../result/result-backend.ts'
@@ -16,6 +16,8 @@ export const revocationsSchema = z
   .array(z.tuple([z.string(), z.number(), z.boolean()]))
   .default([])
   .transform((rows) => rows.map(([id, at, isReplaced]): Revocation => ({ id, at, isReplaced })))
+
+const tickMs = 0.001
 
 interface Entry extends Revocation {
   /** The id came in a list without times, so `at` is when this worker learned of it. */
@@ -36,6 +38,7 @@ export class RevokedIds {
   readonly #ids = new Map<string, Entry>()
   /** Holds the ids that there was no room for. */
   #dropped: IdFilter | null = null
+  #latestAt = 0
 
   constructor(clock: Clock, limits: { readonly maxIds?: number; readonly maxAgeMs?: number } = {}) {
     this.#clock = clock
@@ -64,6 +67,12 @@ export class RevokedIds {
     if (hasRoom) this.learn(revocation)
     else (this.#dropped ??= new IdFilter()).add(revocation.id)
     return hasRoom
+  }
+
+  /** Gives the time of a call that is made now. It is after the revocations of this very millisecond. */
+  timeOfNewCall(): Instant {
+    const now = this.#clock.now()
+    return Math.max(now, Math.min(this.#latestAt, now + 1) + tickMs)
   }
 
   mayHaveDropped(id: string): boolean {
@@ -120,6 +129,7 @@ export class RevokedIds {
   }
 
   #set(entry: Entry): void {
+    this.#latestAt = Math.max(this.#latestAt, entry.at)
     this.#ids.delete(entry.id)
     this.#ids.set(entry.id, entry)
     for (const { id } of this.#ids.values()) {

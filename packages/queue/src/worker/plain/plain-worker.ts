@@ -5,7 +5,7 @@ import { Destinations } from '../../destinations.ts'
 import { DurableCalls } from '../../durable/durable-calls.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
-import { stampReceived } from '../../identity/stamp-calls.ts'
+import { identifyReceived } from '../../identity/identify-calls.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
@@ -200,7 +200,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   protected read(delivery: Delivery): TaskCall {
-    return stampReceived(decodeTaskCall(delivery, this.options.app.codec), delivery.body)
+    return identifyReceived(decodeTaskCall(delivery, this.options.app.codec), delivery.body)
   }
 
   protected async onMalformed(delivery: Delivery, error: AppError): Promise<void> {

@@ -4,7 +4,6 @@ import {
   flowHeader,
   planApply,
   pythonRepr,
-  readStamp,
   toTaskError,
   type ResultTuple,
   type SignatureDict,
@@ -17,8 +16,8 @@ import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from 
 import { endReplacedCalls } from '../../failures/replaced-ends.ts'
 import { hidePrivateOutcome, isSensitiveCall } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
-import { saltCanvas, saltChild } from '../../identity/salt-canvas.ts'
-import { findOwnEnd, writeResultStamp } from '../../result/own-results.ts'
+import { identifyChild, joinCall } from '../../identity/identify-canvas.ts'
+import { findOwnEnd, identifyResult } from '../../result/own-results.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { TaskEvents } from '../node/task-events.ts'
@@ -247,7 +246,7 @@ export class TaskRun implements JobHost {
         date_done: null,
         group_id: call.group,
         parent_id: call.parentId,
-        celeriac_call: writeResultStamp(call),
+        celeriac_call: identifyResult(call),
         ...(this.#isSensitive && { sensitive: true }),
       },
     })
@@ -255,14 +254,15 @@ export class TaskRun implements JobHost {
 
   apply(signature: SignatureDict, options: SignatureOptions): Promise<ResultTuple | null> {
     const steps = this.#steps()
-    const [dict, salted] = saltChild(this.#received.call, signature, options)
-    const plan = planApply(dict, { options: salted }, steps.handlerContext)
+    const now = this.#deps.revoked.timeOfNewCall()
+    const [dict, identified] = identifyChild(this.#received.call, [signature, options], now)
+    const plan = planApply(dict, { options: identified }, steps.handlerContext)
     return this.#traced(() => steps.carryOut(plan, this.#received.children))
   }
 
   addToChord(signature: SignatureDict): Promise<ResultTuple | null> {
     const steps = this.#steps()
-    const [member] = saltCanvas(signature, {}, readStamp(this.#received.call).salt)
+    const member = joinCall(signature, this.#received.call)
     const plan = addToChord(endedTask(this.#received, steps), member, steps.handlerContext)
     return this.#traced(() => steps.carryOut(plan, this.#received.children))
   }

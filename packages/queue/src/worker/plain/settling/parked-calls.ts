@@ -7,7 +7,7 @@ import {
   type TaskCall,
 } from '@celeriac/celery'
 import type { AppError, Delivery } from '@celeriac/core'
-import { stampReceived } from '../../../identity/stamp-calls.ts'
+import { identifyReceived } from '../../../identity/identify-calls.ts'
 import { failureOf } from '../handler-outcome.ts'
 import { StepRunner, type StepDeps } from './step-runner.ts'
 
@@ -17,7 +17,7 @@ export async function failParked(delivery: Delivery, error: AppError, deps: Step
     const isPoison = error.code === 'TASK_WORKER_LOST'
     const call = isPoison ? decodeTaskCall(delivery, deps.app.codec) : callOfHeaders(delivery, error)
     if (call === null) return
-    const steps = new StepRunner(deps, stampReceived(call, delivery.body), delivery.queue)
+    const steps = new StepRunner(deps, identifyReceived(call, delivery.body), delivery.queue)
     const storesResult = !call.ignoreResult && deps.tasks.find(call.task)?.options.ignoreResult !== true
     const ended = { call, children: [], storesResult, priority: null }
     const cause = isPoison ? new WorkerLostError(['the call was delivered too often, and is parked']) : error

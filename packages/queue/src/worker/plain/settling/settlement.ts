@@ -4,9 +4,8 @@ import {
   afterRevoked,
   afterSuccess,
   exceptionOf,
-  identifyCall,
+  callKeyOf,
   NotRegistered,
-  readStamp,
   replaceTask,
   TaskRevokedError,
   TimeLimitExceeded,
@@ -21,7 +20,7 @@ import {
 } from '@celeriac/celery'
 import { isAppError } from '@celeriac/core'
 import { addReplacedCall, readReplacedCalls, type ReplacedCall } from '../../../canvas/replaced-calls.ts'
-import { keepStamp, saltCanvas } from '../../../identity/salt-canvas.ts'
+import { joinCall, keepIdentity } from '../../../identity/identify-canvas.ts'
 import { StoredCall } from '../../../limits/stored-call.ts'
 import { madeAt } from '../../../revocation/call-time.ts'
 import type { Acknowledgement } from '../../delivery/received-task.ts'
@@ -65,7 +64,7 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
       const retry = { ...end, cameFrom: { exchange: '', routingKey: task.queue } }
       return {
         outcome: 'retried',
-        steps: keepStamp(afterRetry(ended, retry, failure, context), task.call),
+        steps: keepIdentity(afterRetry(ended, retry, failure, context), task.call),
         failure,
       }
     }
@@ -74,7 +73,7 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
         outcome: 'replaced',
         steps: replaceTask(
           ended,
-          saltCanvas(end.signature, {}, readStamp(task.call).salt)[0],
+          joinCall(end.signature, task.call),
           context,
           JSON.stringify(describeReplaced(task)),
         ).steps,
@@ -143,7 +142,7 @@ export function describeReplaced({ id, name, queue, call, deliveries }: PlainTas
     id,
     task: name,
     queue,
-    token: identifyCall(call).token,
+    token: callKeyOf(call),
     time: Math.max(0, madeAt(call)),
     nesting: call.replacedTaskNesting + 1,
     holds,

@@ -4,7 +4,7 @@ import {
   failChord,
   failedPartOption,
   planApply,
-  readStamp,
+  readIdentity,
   revokeChord,
   wordsOf,
   type CanvasPlan,
@@ -23,8 +23,8 @@ import { activeTracer, errorTypeOf, tracePublishing } from '@celeriac/runtime'
 import type { Destinations } from '../../../destinations.ts'
 import { addRetriedPart, failReplacedBody, keepResults, noteCause } from '../../../failures/failed-chords.ts'
 import { listTaskIds, type FlowDeps } from '../../../failures/replaced-ends.ts'
-import { inheritSalt } from '../../../identity/salt-canvas.ts'
-import { writeResultStamp } from '../../../result/own-results.ts'
+import { inheritInstance } from '../../../identity/identify-canvas.ts'
+import { identifyResult } from '../../../result/own-results.ts'
 import type { StoredResult } from '../../../result/result-backend.ts'
 import { Abandoned } from '../../delivery/patience.ts'
 import type { DeliveryReport } from '../../delivery/result-publisher.ts'
@@ -75,7 +75,7 @@ export class StepRunner {
     this.#queue = queue
     const { id, rootId, parentId } = call
     const priority = deps.app.inheritPriority === true && !isBuiltIn ? call.priority : null
-    const attempt = keyOf(call) + readStamp(call).salt
+    const attempt = keyOf(call) + readIdentity(call).instance.text
     const newId = derivedIds(isBuiltIn ? `${attempt}/built-in` : attempt)
     const { replyTo, needsChordMembers } = deps.app.backend
     this.context = { newId, replyTo, needsChordMembers, current: { id, rootId, parentId, priority } }
@@ -183,7 +183,7 @@ export class StepRunner {
 
   async #publish(steps: readonly PublishStep[]): Promise<void> {
     const { app, clock, logger } = this.#deps
-    const messages = steps.map((step) => app.messageOf(inheritSalt(step, this.#call), clock.now()))
+    const messages = steps.map((step) => app.messageOf(inheritInstance(step, this.#call), clock.now()))
     const deliver = (): Promise<DeliveryReport[]> =>
       Promise.all(messages.map((message) => this.#deliver(message)))
     const tracer = activeTracer()
@@ -223,7 +223,7 @@ export class StepRunner {
         date_done: new Date(clock.now()).toISOString().replace('Z', '+00:00'),
         group_id: step.groupId,
         parent_id: step.parentId,
-        celeriac_call: writeResultStamp(this.#call),
+        celeriac_call: identifyResult(this.#call),
         ...(step.isSensitive && { sensitive: true }),
         ...(isExtended ? extended(this.#call, worker, this.#queue) : {}),
       },

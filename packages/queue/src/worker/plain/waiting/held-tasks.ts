@@ -1,4 +1,4 @@
-import { callHeader, parseStamp, readStamp, type TaskCall } from '@celeriac/celery'
+import { callHeader, callKeyOf, parseIdentity, readIdentity, type TaskCall } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
 import { StoredCall } from '../../../limits/stored-call.ts'
 import { Reservations } from '../../delivery/reservations.ts'
@@ -11,11 +11,11 @@ const rememberedEnds = 1_024
 interface EndedCall {
   readonly queue: string
   /** It is parsed only for a redelivery. */
-  readonly stamp: unknown
+  readonly identity: unknown
 }
 
 const isSameMessage = (held: PlainTask, delivery: Delivery, call: TaskCall): boolean =>
-  readStamp(held.call).salt === readStamp(call).salt &&
+  callKeyOf(held.call) === callKeyOf(call) &&
   held.name === call.task &&
   held.queue === delivery.queue &&
   held.call.eta === call.eta &&
@@ -32,7 +32,8 @@ function canSettle(held: PlainTask, delivery: Delivery): boolean {
 }
 
 const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: TaskCall): boolean =>
-  ended?.queue === queue && parseStamp(ended.stamp, call.id).salt === readStamp(call).salt
+  ended?.queue === queue &&
+  parseIdentity(ended.identity, call.id).instance.text === readIdentity(call).instance.text
 
 /** The plain tasks that a node holds. Different calls may share an id, and each of them runs. */
 export class HeldTasks extends Reservations<PlainTask, EndedCall> {
@@ -66,6 +67,6 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
   }
 
   remember({ key, queue, call }: PlainTask): void {
-    this.ends.set(key, { queue, stamp: call.headers[callHeader] })
+    this.ends.set(key, { queue, identity: call.headers[callHeader] })
   }
 }
