@@ -3,6 +3,7 @@ import { isAppError, type CallPlace, type Instant } from '@celeriac/core'
 import { jitteredBackoffMs } from '@celeriac/runtime'
 import { notedReturns } from '../worker/delivery/redelivery.ts'
 import { noteHeader } from './call-note.ts'
+import { readKeptSuccess, startKeeping } from './kept-successes.ts'
 import { decodeOutcome } from './key-records.ts'
 import { decide, type Outcome, type Verdict } from './key-state.ts'
 import type { LimitedCall } from './limited-call.ts'
@@ -55,8 +56,11 @@ export class CallIntake {
   async decide(call: LimitedCall, limit: MergeLimit, isStarting: boolean): Promise<Verdict> {
     const { records, link } = this.#deps
     const visit = call.describeVisit(isStarting)
+    const keptSuccess = visit.isResent ? await readKeptSuccess(records, limit) : null
+    // A call that keeps crashing its worker is parked, and so fails without the end of a run.
+    if (isStarting && visit.isRedelivered && limit.kind === 'debounce') await startKeeping(records, limit)
     const { note, verdict, closedTaskId } = await records.update(limit, (state, now) =>
-      decide(limit, state, visit, now),
+      decide(limit, state, { ...visit, keptSuccess }, now),
     )
     call.note = note
     if (closedTaskId !== undefined) await link.call((store) => store.wakeCalls([entryPrefixOf(closedTaskId)]))
@@ -66,6 +70,11 @@ export class CallIntake {
   answer({ task, stored }: LimitedCall, { kind }: MergeLimit, outcome: Outcome): void {
     if (stored !== undefined) stored.ending = { outcome: 'answered' }
     task.hasPrivateOutcome = outcome.isPrivate === true
+    if (outcome.isDropped === true)
+      this.#host.logger.warn(
+        { task: task.name, task_id: task.id },
+        'a newer debounced call has succeeded and its result is no longer kept, so this retry ends with null',
+      )
     this.#host.metrics.duplicates.inc({ task: task.name, limit: kind })
     this.#host.answer(task, decodeOutcome(outcome))
   }

@@ -1,4 +1,5 @@
 import { readIdentity, type TaskCall } from '@celeriac/celery'
+import { retryOfHeader } from '@celeriac/contracts/messages'
 import type { Instant } from '@celeriac/core'
 import { z } from 'zod'
 
@@ -64,17 +65,23 @@ export interface CallTimes {
   readonly sentAt: number | null
   /** Names the process whose clock gave the time, if that orders the call for certain among the others from there. */
   readonly origin: string | null
+  /** It is the retry of a failed call, with the time of that call. */
+  readonly isResent: boolean
 }
+
+export const noTimes: CallTimes = { madeAt: null, sentAt: null, origin: null, isResent: false }
 
 export function readTimes(call: TaskCall): CallTimes {
   const { time, isDeferred } = readIdentity(call)
   const text = call.headers[sentHeader]
   const given = typeof text === 'string' ? Number.parseFloat(text) : Number.NaN
   const madeAt = Number.isFinite(given) ? given : time
-  if (madeAt === null) return { madeAt, sentAt: null, origin: null }
+  if (madeAt === null) return noTimes
+  const isResent = retryOfHeader in call.headers
   return {
     madeAt,
     sentAt: call.eta === null ? madeAt : Math.max(madeAt, Date.parse(call.eta)),
-    origin: madeAt === time && !isDeferred && call.retries === 0 ? call.origin : null,
+    origin: madeAt === time && !isDeferred && !isResent && call.retries === 0 ? call.origin : null,
+    isResent,
   }
 }

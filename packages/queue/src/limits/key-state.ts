@@ -12,6 +12,8 @@ type Position = NonNullable<CallNote['position']>
 export interface Run extends Position {
   readonly id: string
   readonly startedAt: number
+  /** When a debounced call was made, by its caller's clock. Unlike `order`, it is never moved. */
+  readonly madeAt?: number
 }
 
 export interface Outcome {
@@ -20,9 +22,11 @@ export interface Outcome {
   readonly text: string
   /** The call had secret arguments, which the text may repeat. */
   readonly isPrivate?: boolean
+  /** The value is not kept, and the text holds null in its place. */
+  readonly isDropped?: boolean
 }
 
-interface EndedRun extends Run, Outcome {
+export interface EndedRun extends Run, Outcome {
   readonly endedAt: number
   /** A call whose caller's time is at most this was made before the end. */
   readonly coversSentAt?: number
@@ -56,6 +60,8 @@ export interface KeyState {
   readonly open?: Burst | undefined
   /** The order of the latest debounced call that has started. */
   readonly startedOrder?: number
+  /** The burst of the debounced call that runs or waits for its retry. It outlasts a run that ends without a result. */
+  readonly running?: { readonly id: string; readonly madeAt: number } | undefined
   /** The task id of the latest unique call that has started. */
   readonly startedId?: string
   readonly newest?: readonly Newest[]
@@ -70,6 +76,8 @@ export interface Visit extends CallTimes {
   readonly entryId: string
   readonly isRedelivered: boolean
   readonly isRetry: boolean
+  /** For a resent call, the newest success that its key has kept. */
+  readonly keptSuccess?: EndedRun | null
   /** The call holds the key's lease and is about to run. */
   readonly isStarting: boolean
 }
@@ -105,6 +113,8 @@ const graceMs = 90_000
 
 const taskIdOf = ({ id }: Run): string => id.slice(0, id.lastIndexOf('/'))
 
+export const madeAtOf = ({ madeAt, order }: Run): number => madeAt ?? order
+
 function write(before: KeyState, changes: Partial<KeyState>, now: number, keepUntil: number): KeyState {
   const writtenAt = Math.max(now, before.writtenAt) + tickMs
   return { ...before, ...changes, writtenAt, keepUntil: Math.max(before.keepUntil ?? 0, keepUntil + keptMs) }
@@ -118,8 +128,11 @@ export function decide(limit: MergeLimit, before: KeyState, visit: Visit, now: n
   const isFollowUp = visit.note.isFollowUp === true || visit.parentId === before.startedId
   const note = { ...visit.note, position, key: limit.key, ...(isFollowUp && { isFollowUp }) }
   const { last } = before
-  if (last !== null && answers(limit, last, position, { ...visit, note }))
-    return { state: before, note, verdict: { kind: 'answer', outcome: last } }
+  const outcome =
+    last !== null && answers(limit, last, position, { ...visit, note })
+      ? last
+      : findNewer(last, position, visit)
+  if (outcome !== null) return { state: before, note, verdict: { kind: 'answer', outcome } }
   const { owner } = before
   const isRival =
     owner !== null && owner.id !== note.id && (limit.kind === 'unique' || owner.order > position.order)
@@ -139,7 +152,7 @@ export function decide(limit: MergeLimit, before: KeyState, visit: Visit, now: n
 function findPosition({ kind }: MergeLimit, before: KeyState, visit: Visit, arrivedAt: number): Position {
   const order = visit.sentAt ?? arrivedAt
   const isUnordered = visit.sentAt === null && (kind === 'unique' || visit.isRedelivered)
-  if (kind === 'unique') return { arrivedAt, order, isUnordered }
+  if (kind === 'unique' || visit.isResent) return { arrivedAt, order, isUnordered }
   const newer = before.newest?.find(({ origin, sentAt }) => origin === visit.origin && sentAt > order)
   // An overtaken call goes before its caller's newer one, so that any run which answers that one answers both.
   if (newer !== undefined) {
@@ -160,6 +173,7 @@ function answers(limit: MergeLimit, last: EndedRun, position: Position, visit: V
   const { arrivedAt, order, isUnordered } = position
   // A program can use an id again, so only the time tells a repeat of the call that ran from a later call.
   if (visit.isRedelivered && last.id === visit.note.id && last.order === order) return true
+  if (visit.isResent) return false
   if (limit.kind === 'debounce') return !isUnordered && arrivedAt < last.startedAt && order <= last.order
   if (visit.note.isFollowUp === true) return arrivedAt < last.startedAt && taskIdOf(last) !== visit.parentId
   // The order of a delayed call is its due time.
@@ -171,6 +185,15 @@ function answers(limit: MergeLimit, last: EndedRun, position: Position, visit: V
     limit.periodMs > 0 &&
     (isUnordered ? arrivedAt < last.arrivedAt + limit.periodMs : order < last.holdsSentAt)
   )
+}
+
+/** A resent call gets the success of any newer call, but only a failure that it has waited for. */
+function findNewer(last: EndedRun | null, { arrivedAt, order }: Position, visit: Visit): EndedRun | null {
+  if (!visit.isResent) return null
+  const newer = [last, visit.keptSuccess ?? null]
+    .filter((run) => run !== null)
+    .filter((run) => madeAtOf(run) > order)
+  return newer.find(({ isSuccess }) => isSuccess) ?? newer.find(({ endedAt }) => arrivedAt < endedAt) ?? null
 }
 
 function decideDebounced(
@@ -187,11 +210,13 @@ function decideDebounced(
   const isOpen = open?.id === burst.id
   if (visit.isStarting) {
     const startedOrder = Math.max(before.startedOrder ?? 0, position.order)
-    const state = write(before, { startedOrder, open: isOpen ? undefined : open }, now, now)
+    const madeAt = visit.madeAt ?? position.order
+    const running = { id: burst.id, madeAt }
+    const state = write(before, { startedOrder, running, open: isOpen ? undefined : open }, now, now)
     return {
       state,
       note,
-      verdict: { kind: 'run', run: { ...position, id: note.id, startedAt: state.writtenAt } },
+      verdict: { kind: 'run', run: { ...position, id: note.id, startedAt: state.writtenAt, madeAt } },
     }
   }
   if (now < burst.dueAt) return { state: before, note, verdict: { kind: 'wait', waitMs: burst.dueAt - now } }
@@ -217,9 +242,15 @@ function joinBurst(
 ): Decision {
   const { periodMs, longestMs } = limit
   const { order, isUnordered } = position
-  const { open } = before
+  const { open, running } = before
+  if (visit.isResent && running !== undefined && running.madeAt > order) {
+    const note = { ...visit.note, burst: { id: running.id, dueAt: now } }
+    return { state: before, note, verdict: { kind: 'wait', waitMs: 0 } }
+  }
   const joins =
-    !isUnordered && open !== undefined && order < Math.min(open.lastAt + periodMs, open.firstAt + longestMs)
+    !isUnordered &&
+    open !== undefined &&
+    (visit.isResent || order < Math.min(open.lastAt + periodMs, open.firstAt + longestMs))
   const firstAt = joins ? open.firstAt : order
   // The caller's clock may be ahead, which must not prolong the wait.
   const madeAt = isUnordered ? now : Math.min(order, now)
@@ -268,7 +299,8 @@ export function endRun(
 ): KeyState {
   const { arrivedAt, order, isSuccess } = ended
   const endedAt = Math.max(now, before.writtenAt) + tickMs
-  if (limit.kind === 'debounce') return write(before, { last: { ...ended, endedAt } }, now, now)
+  if (limit.kind === 'debounce')
+    return write(before, { last: { ...ended, endedAt }, running: undefined }, now, now)
   const skewMs = backlogMs > 0 ? 0 : Math.max(0, arrivedAt - order)
   // Callers' times are rounded down to a millisecond.
   const times = {

@@ -1,9 +1,12 @@
 import type { CallPlace } from '@celeriac/core'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
-import { readTimes, type CallNote } from './call-note.ts'
+import { noTimes, readTimes, type CallNote } from './call-note.ts'
 import type { Visit } from './key-state.ts'
 import { entryIdOf, type StoredCall } from './stored-call.ts'
 import type { CallLimits } from './task-limits.ts'
+
+/** Subtracting this from a time gives a rank below every priority, and keeps its microseconds. */
+const resentRankOffset = 2 ** 42
 
 /** What a worker knows about the limits of a task that it holds. */
 export class LimitedCall {
@@ -43,22 +46,32 @@ export class LimitedCall {
 
   /** Its place in its line or, with a delay, until its next review. */
   findPlace(delayMs?: number): CallPlace {
-    const { limits, note, priority, group } = this
-    // The last debounced call leads, and the first unique one.
-    const mergeRank = limits.merge?.kind === 'debounce' ? -(note.position?.order ?? 0) : 0
+    const { limits, note, group } = this
     return {
       line: delayMs === undefined ? limits.line : '',
       delayMs: delayMs ?? 0,
       group,
-      rank: limits.merge === null ? priority : mergeRank,
+      rank: this.#rank,
       note: JSON.stringify(note),
     }
+  }
+
+  /** The last debounced call leads, the first unique one, and the oldest ordered one that has been resent. */
+  get #rank(): number {
+    const { merge, orderKey } = this.limits
+    if (merge !== null) return merge.kind === 'debounce' ? -(this.note.position?.order ?? 0) : 0
+    if (orderKey === null) return this.priority
+    const { madeAt, isResent } = readTimes(this.task.call)
+    return isResent && madeAt !== null ? madeAt - resentRankOffset : this.priority
   }
 
   describeVisit(isStarting: boolean): Visit {
     const { note, task, entryId } = this
     const { id: taskId, parentId, retries } = task.call
-    const { madeAt, sentAt, origin } = readTimes(task.call)
+    const times = readTimes(task.call)
+    // A resent unique call counts from its arrival. By its own time, it would get the failure that it is to make up for.
+    const { madeAt, sentAt, origin, isResent } =
+      times.isResent && this.limits.merge?.kind === 'unique' ? noTimes : times
     return {
       note,
       taskId,
@@ -67,6 +80,7 @@ export class LimitedCall {
       madeAt,
       sentAt: sentAt ?? note.seenAt ?? null,
       origin,
+      isResent,
       isRedelivered: task.returns > 0,
       isRetry: retries > 0,
       isStarting,

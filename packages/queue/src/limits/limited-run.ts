@@ -9,6 +9,7 @@ import { finalFailure } from '../worker/plain/settling/settlement.ts'
 import { GuardedJob } from '../worker/pool/guarded-job.ts'
 import type { Job, JobEnd, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { noteHeader } from './call-note.ts'
+import { keepSuccess, startKeeping } from './kept-successes.ts'
 import type { KeyHold } from './key-hold.ts'
 import { encodeOutcome, type KeyRecords } from './key-records.ts'
 import { endRun, expectRetry, type KeyState, type Outcome, type Run } from './key-state.ts'
@@ -196,6 +197,8 @@ export class LimitedRun implements LeaseListener {
       outcome === null ? expectRetry(state, retryMs ?? 0, now) : endRun(limit, state, outcome, backlogMs, now)
     for (let tries = 0; !patience.isAbandoned; tries++) {
       try {
+        if (limit.kind === 'debounce' && outcome !== null)
+          await (outcome.isSuccess ? keepSuccess(records, limit, outcome) : startKeeping(records, limit))
         return void (await records.update(limit, (state, now) => ({ state: change(state, now) })))
       } catch (err) {
         if (!isAppError(err) || !err.retryable)
