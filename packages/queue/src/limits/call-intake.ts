@@ -30,6 +30,7 @@ export class CallIntake {
   /** When the store last had no room for a call of each task. */
   readonly #refusedAt = new Map<string, Instant>()
   #warnedAt = -Infinity
+  readonly #piledTasks = new Set<string>()
 
   constructor(host: LimiterHost, deps: RunDeps, feedOf: (queue: string) => LineFeed) {
     this.#host = host
@@ -59,10 +60,11 @@ export class CallIntake {
     const keptSuccess = visit.isResent ? await readKeptSuccess(records, limit) : null
     // A call that keeps crashing its worker is parked, and so fails without the end of a run.
     if (isStarting && visit.isRedelivered && limit.kind === 'debounce') await startKeeping(records, limit)
-    const { note, verdict, closedTaskId } = await records.update(limit, (state, now) =>
+    const { note, verdict, closedTaskId, isPilingUp } = await records.update(limit, (state, now) =>
       decide(limit, state, { ...visit, keptSuccess }, now),
     )
     call.note = note
+    if (isPilingUp === true) this.#warnOfPile(call.task.name)
     if (closedTaskId !== undefined) await link.call((store) => store.wakeCalls([entryPrefixOf(closedTaskId)]))
     return verdict
   }
@@ -112,6 +114,15 @@ export class CallIntake {
       )
     }
     this.#waitForStore(call, false, 'store_full')
+  }
+
+  #warnOfPile(task: string): void {
+    if (this.#piledTasks.has(task)) return
+    this.#piledTasks.add(task)
+    this.#host.logger.warn(
+      { task },
+      'bursts of a debounced key come faster than they run, so its backlog grows; set debounce.coalesce to merge those that wait',
+    )
   }
 
   async #plan(call: LimitedCall): Promise<() => void> {

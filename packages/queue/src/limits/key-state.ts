@@ -3,6 +3,7 @@
  * one of them lead. Whether a call is answered is decided here, from the key's record, so a lost record or a race costs an
  * extra run and never a call. The key's lease keeps two runs apart.
  */
+import { findBurst, findSequel, putBurst, removeBurst, type Burst, type Bursts } from './bursts.ts'
 import type { CallNote, CallTimes } from './call-note.ts'
 import type { MergeLimit } from './task-limits.ts'
 
@@ -34,14 +35,6 @@ export interface EndedRun extends Run, Outcome {
   readonly holdsSentAt?: number
 }
 
-interface Burst {
-  readonly id: string
-  readonly firstAt: number
-  readonly lastAt: number
-  readonly dueAt: number
-  readonly lastTaskId: string
-}
-
 /** The newest debounced call that has arrived from one process. */
 interface Newest extends Pick<Position, 'arrivedAt' | 'order'> {
   readonly origin: string
@@ -49,15 +42,13 @@ interface Newest extends Pick<Position, 'arrivedAt' | 'order'> {
 }
 
 /** Workers of 0.3 share this record, and keep the fields that they do not know. */
-export interface KeyState {
+export interface KeyState extends Bursts {
   /** Grows with every write, so that events within one tick of the store's clock keep their order. */
   readonly writtenAt: number
   /** Only workers of 0.3 set it: the call that runs next, which waits at the broker until its deadline at the latest. */
   readonly owner: { readonly id: string; readonly order: number; readonly deadline: number } | null
   /** The latest run that ended with a result. */
   readonly last: EndedRun | null
-  /** The burst that further debounced calls can join. */
-  readonly open?: Burst | undefined
   /** The order of the latest debounced call that has started. */
   readonly startedOrder?: number
   /** The burst of the debounced call that runs or waits for its retry. It outlasts a run that ends without a result. */
@@ -97,6 +88,8 @@ export interface Decision {
   readonly verdict: Verdict
   /** The last call of a burst that this call has closed. */
   readonly closedTaskId?: string | undefined
+  /** That burst is due but waits behind another, so the key's bursts come faster than they run. */
+  readonly isPilingUp?: boolean
 }
 
 export const emptyState: KeyState = { writtenAt: 0, owner: null, last: null }
@@ -206,13 +199,15 @@ function decideDebounced(
   const { note } = visit
   const { burst } = note
   if (burst === undefined) return joinBurst(limit, before, visit, position, now)
+  const sequel = findSequel(limit, before, burst.id)
+  if (sequel !== undefined) return follow(before, note, { ...burst, id: sequel.id })
   const { open } = before
   const isOpen = open?.id === burst.id
   if (visit.isStarting) {
     const startedOrder = Math.max(before.startedOrder ?? 0, position.order)
     const madeAt = visit.madeAt ?? position.order
     const running = { id: burst.id, madeAt }
-    const state = write(before, { startedOrder, running, open: isOpen ? undefined : open }, now, now)
+    const state = write(before, { startedOrder, running, ...removeBurst(before, burst.id) }, now, now)
     return {
       state,
       note,
@@ -232,6 +227,13 @@ function decideDebounced(
   }
 }
 
+/** Moves a call to the group of a later call. It leads that group only if the later call is gone. */
+const follow = (state: KeyState, note: CallNote, burst: CallNote['burst']): Decision => ({
+  state,
+  note: { ...note, burst },
+  verdict: { kind: 'wait', waitMs: 0 },
+})
+
 /** Bursts are formed by the times at which the calls were made, so a backlog neither splits nor joins them. */
 function joinBurst(
   limit: MergeLimit,
@@ -243,24 +245,29 @@ function joinBurst(
   const { periodMs, longestMs } = limit
   const { order, isUnordered } = position
   const { open, running } = before
-  if (visit.isResent && running !== undefined && running.madeAt > order) {
-    const note = { ...visit.note, burst: { id: running.id, dueAt: now } }
-    return { state: before, note, verdict: { kind: 'wait', waitMs: 0 } }
-  }
-  const joins =
-    !isUnordered &&
-    open !== undefined &&
-    (visit.isResent || order < Math.min(open.lastAt + periodMs, open.firstAt + longestMs))
-  const firstAt = joins ? open.firstAt : order
+  if (visit.isResent && running !== undefined && running.madeAt > order)
+    return follow(before, visit.note, { id: running.id, dueAt: now })
+  const joinsAny = visit.isResent || (limit.isCoalescing === true && open?.isBehind === true)
+  const joined = isUnordered ? undefined : (findBurst(limit, before, order) ?? (joinsAny ? open : undefined))
+  const firstAt = joined?.firstAt ?? order
   // The caller's clock may be ahead, which must not prolong the wait.
   const madeAt = isUnordered ? now : Math.min(order, now)
   const waitMs = isUnordered ? periodMs : Math.min(periodMs, firstAt + longestMs - order)
   const isLate = now - madeAt >= settleMs
   const dueAt = Math.max(madeAt + waitMs, isLate ? now + Math.min(settleMs, periodMs) : now)
-  const id = joins ? open.id : visit.entryId
-  const isLast = !isUnordered && (!joins || order >= open.lastAt)
+  const latest = { lastAt: order, dueAt, lastTaskId: visit.taskId }
+  const burst: Burst =
+    joined === undefined
+      ? { id: visit.entryId, firstAt, ...latest, isBehind: (running ?? open) !== undefined }
+      : {
+          ...joined,
+          ...(order >= joined.lastAt && latest),
+          earliestAt: Math.min(order, joined.earliestAt ?? firstAt),
+        }
+  const dueClosed =
+    !isUnordered && joined === undefined && open !== undefined && open.dueAt <= now ? open : undefined
   const changes = {
-    ...(isLast && { open: { id, firstAt, lastAt: order, dueAt, lastTaskId: visit.taskId } }),
+    ...(!isUnordered && putBurst(before, burst)),
     // Calls that claim to be older than the last run keep their order of arrival.
     ...(!isUnordered &&
       order > (visit.sentAt ?? order) && { startedOrder: Math.max(order, before.startedOrder ?? 0) }),
@@ -268,9 +275,10 @@ function joinBurst(
   }
   return {
     state: write(before, changes, now, dueAt),
-    note: { ...visit.note, burst: { id, dueAt } },
+    note: { ...visit.note, burst: { id: burst.id, dueAt } },
     verdict: { kind: 'wait', waitMs: dueAt - now },
-    closedTaskId: isLast && !joins && open !== undefined && open.dueAt <= now ? open.lastTaskId : undefined,
+    closedTaskId: dueClosed?.lastTaskId,
+    isPilingUp: dueClosed?.isBehind === true,
   }
 }
 
@@ -299,8 +307,11 @@ export function endRun(
 ): KeyState {
   const { arrivedAt, order, isSuccess } = ended
   const endedAt = Math.max(now, before.writtenAt) + tickMs
-  if (limit.kind === 'debounce')
-    return write(before, { last: { ...ended, endedAt }, running: undefined }, now, now)
+  if (limit.kind === 'debounce') {
+    // A call that joins a burst takes a new turn, so the burst that is next must close, or it might never get one.
+    const open = before.open && { ...before.open, isBehind: false }
+    return write(before, { last: { ...ended, endedAt }, running: undefined, open }, now, now)
+  }
   const skewMs = backlogMs > 0 ? 0 : Math.max(0, arrivedAt - order)
   // Callers' times are rounded down to a millisecond.
   const times = {

@@ -23,6 +23,8 @@ export interface TaskLimitOptions<Args = never> {
     readonly wait: number
     /** A burst also ends this long after its first call. @default a steady stream never ends its burst */
     readonly maxWait?: number
+    /** Calls join a burst that still waits behind a run of its key, instead of forming one of their own. @default false */
+    readonly coalesce?: boolean
   } | null
   /** At most `max` calls with one key run at a time. A call waits for every limit of a list. */
   readonly concurrency?: ConcurrencyLimit<Args> | readonly ConcurrencyLimit<Args>[] | null
@@ -90,7 +92,9 @@ const orList = (schema: z.ZodType): z.ZodType =>
 
 export const taskLimitSchemas = {
   unique: z.strictObject({ key, for: z.number().min(0).max(yearS) }).nullish(),
-  debounce: z.strictObject({ key, wait: period, maxWait: period.optional() }).nullish(),
+  debounce: z
+    .strictObject({ key, wait: period, maxWait: period.optional(), coalesce: z.boolean().optional() })
+    .nullish(),
   concurrency: orList(
     z.strictObject({ key, name, max: orFunction(z.int32().positive()), ordered: z.boolean().optional() }),
   ).nullish(),

@@ -313,6 +313,7 @@ export class Limiter {
       const { merge } = limits
       const verdict = await this.#intake.decide(call, merge, true).catch(() => null)
       if (verdict?.kind === 'answer') return leave(() => this.#intake.answer(call, merge, verdict.outcome))
+      if (verdict?.kind === 'wait') return leave(() => this.#intake.place(call))
       if (verdict?.kind !== 'run') return leave(() => host.giveBack(task))
       attempt.position = verdict.run
     }

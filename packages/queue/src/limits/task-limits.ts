@@ -34,6 +34,7 @@ export interface MergeLimit {
   readonly periodMs: number
   /** The longest that a burst of debounced calls lasts. */
   readonly longestMs: number
+  readonly isCoalescing?: boolean
 }
 
 export interface LeaseLimit {
@@ -115,6 +116,7 @@ export function resolveLimits(
       key: findMergeKey('debounce', debounce),
       periodMs: debounce.wait * 1_000,
       longestMs: (debounce.maxWait ?? Infinity) * 1_000,
+      isCoalescing: debounce.coalesce === true,
     }
   const limits = findLimits(task)
   const leases: LeaseLimit[] = merge === null ? [] : [{ kind: merge.kind, key: `${merge.key}:run`, max: 1 }]

@@ -226,6 +226,63 @@ describe('a debounced task', () => {
     expect([await valuesOf(results), ran]).toEqual([[3, 3, 3], [3]])
   })
 
+  it.each([
+    [[0, 4, 2], undefined, [4]],
+    [[0, 8, 4, 2, 6], undefined, [8]],
+    [[0, 2, 4, 1], 3, [2, 4]],
+    [[2, 9, 0], undefined, [2, 9]],
+  ])(
+    'forms the same bursts if the calls of the seconds %j arrive in that order',
+    async (order, maxWait, runs) => {
+      const { createApp, clock, ran, pass } = await setUp({ debounce: { key, wait: 2.5, maxWait } })
+      const [stranger, start] = [await createApp(), clock.now() - 20_000]
+      for (const n of order) {
+        await stranger.sendTask(
+          'job',
+          ['key', n],
+          {},
+          { headers: { [sentHeader]: String(start + n * 1_000) } },
+        )
+        await pass(100)
+      }
+      await pass(10_000)
+      expect(ran).toEqual(runs)
+    },
+  )
+
+  it('does not start a call in its line whose burst a late call has linked to the next', async () => {
+    const { task, createApp, clock, ran, pass } = await setUp({ ...debounce, rate: { limit: '6/m' } })
+    await task.delay('other', -1)
+    await pass(3_000)
+    const [stranger, start] = [await createApp(), clock.now() - 20_000]
+    for (const n of [0, 4, 2]) {
+      await stranger.sendTask('job', ['key', n], {}, { headers: { [sentHeader]: String(start + n * 1_000) } })
+      await pass(1_500)
+    }
+    await pass(30_000, 500)
+    expect(ran).toEqual([-1, 4])
+  })
+
+  it.each([
+    [true, [0, 6, 11], 0],
+    [false, Array.from({ length: 12 }, (_, n) => n), 1],
+  ])('with coalesce: %s, runs the edits %j behind a slow run', async (coalesce, runs, warnings) => {
+    const { app, startWorker, work, pass, logs } = await limitedApp()
+    const ran: number[] = []
+    const handler = ([, n]) => (ran.push(n), work(60_000).then(() => n))
+    const task = app.task('slow', schema, handler, { debounce: { key, wait: 5, coalesce } })
+    await startWorker()
+    const results = []
+    for (let n = 0; n < 12; n++) {
+      results.push(await task.delay('key', n))
+      await pass(10_000, 1_000)
+    }
+    await pass(60_000 * runs.length, 5_000)
+    expect(ran).toEqual(runs)
+    expect(await valuesOf(results)).toEqual(results.map((_, n) => runs.find((run) => run >= n)))
+    expect(logs.filter(({ msg }) => msg.includes('coalesce'))).toHaveLength(warnings)
+  })
+
   it('runs again for a call that arrives during a run, whatever time its caller gives', async () => {
     const { createApp, ran, call, pass } = await setUp(debounce)
     const stranger = await createApp()
