@@ -66,7 +66,7 @@ export const filler: CallSpec = {
 export const retryDelay = 0.1
 
 /** Mulberry32. */
-function createDice(seed: number) {
+export function createDice(seed: number) {
   let state = Math.imul(seed, 0x9e3779b1)
   const next = (): number => {
     state = (state + 0x6d2b79f5) | 0
