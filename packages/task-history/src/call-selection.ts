@@ -84,7 +84,7 @@ export const toCallFilter = (given: TaskCallFilter): CallFilter => ({
 /** Returns the given ids, or one page of those that match the filter. `defaults` apply where the filter is silent. */
 export async function selectCalls(
   { ids = [], filter, cursor, dry_run: isDryRun }: Omit<RevokeTaskCallsBody, 'terminate'>,
-  defaults: CallFilter,
+  defaults: CallFilter & { readonly isOldestFirst?: boolean },
   deps: CallDeps,
 ): Promise<{ readonly ids: readonly string[]; readonly page: Omit<TaskCallChangesView, 'items'> }> {
   const history = requireHistory(deps)

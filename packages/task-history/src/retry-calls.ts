@@ -9,10 +9,12 @@ import type {
   TaskCallChangesView,
   TaskCallOutcomeView,
 } from '@celeriac/contracts'
-import type { CallReport, RecordedCall } from '@celeriac/core'
+import type { CallReport, RecordedCall, RecordedCallDetails } from '@celeriac/core'
 import {
   alreadyRetried,
+  findPlace,
   hasNewArguments,
+  outOfOrder,
   isPresumed,
   planRetry,
   publishFaults,
@@ -59,10 +61,46 @@ export async function retryCall(
 }
 
 export async function retryCalls(request: RetryTaskCallsBody, deps: CallDeps): Promise<TaskCallChangesView> {
-  const { ids, page } = await selectCalls(request, { states: ['failed', 'rejected'], isRetried: false }, deps)
+  const defaults = { states: ['failed', 'rejected'], isRetried: false, isOldestFirst: true } as const
+  const { ids, page } = await selectCalls(request, defaults, deps)
   const mode = { isDryRun: request.dry_run, isByFilter: request.filter !== undefined }
-  const items = await mapInBatches(ids, (batch) => retryBatch(batch, request, mode, deps))
+  const sorted = await sortOldestFirst(ids, deps)
+  const outcomes = await mapInBatches(sorted, (batch) => retryBatch(batch, request, mode, deps))
+  const items = request.filter
+    ? outcomes
+    : outcomes.sort((left, right) => ids.indexOf(left.id) - ids.indexOf(right.id))
   return { ...page, items: request.dry_run ? items : await unparkRetried(items, deps) }
+}
+
+/** A page is sorted by when its calls failed. A call that has failed again must still go before the later ones. */
+async function sortOldestFirst(ids: readonly string[], deps: CallDeps): Promise<readonly string[]> {
+  const findOrders = async (batch: readonly string[]): Promise<(readonly [string, number])[]> =>
+    (await requireHistory(deps).findCalls(batch)).map((call) => [call.taskId, findPlace(call).order] as const)
+  const orders = new Map(await mapInBatches(ids, findOrders))
+  return ids.toSorted((left, right) => (orders.get(left) ?? 0) - (orders.get(right) ?? 0))
+}
+
+/** Warns if an older failed call of the same ordered key, among the latest failures of the task, is left behind. */
+async function checkOrder(
+  call: RecordedCallDetails,
+  retried: readonly string[],
+  deps: CallDeps,
+): Promise<string | null> {
+  const { order, lane } = findPlace(call)
+  if (lane === undefined) return null
+  const history = requireHistory(deps)
+  const { items } = await history.listCalls({
+    name: call.name ?? undefined,
+    states: ['failed'],
+    isRetried: false,
+    until: call.changedAt + 1,
+    limit: 50,
+  })
+  const others = await history.findCalls(
+    items.map(({ taskId }) => taskId).filter((id) => !retried.includes(id)),
+  )
+  const older = others.find((each) => findPlace(each).lane === lane && findPlace(each).order < order)
+  return older === undefined ? null : outOfOrder(older.taskId)
 }
 
 async function retryBatch(
@@ -74,7 +112,9 @@ async function retryBatch(
   await prepareCompression()
   const outcomes = new Map<string, TaskCallOutcomeView>()
   const planned = new Map<string, PlannedRetry>()
-  const calls = await requireHistory(deps).findCalls(ids)
+  const calls = (await requireHistory(deps).findCalls(ids)).toSorted(
+    (left, right) => ids.indexOf(left.taskId) - ids.indexOf(right.taskId),
+  )
   const runs = await findOperatorRuns(calls, deps)
   for (const call of calls) {
     const { taskId: id, name, retriedAs } = call
@@ -88,10 +128,15 @@ async function retryBatch(
       continue
     }
     const plan = planRetry(call, options, deps.topology.prefix, runs.has(id))
-    if (typeof plan === 'string') outcomes.set(id, refused(id, name, plan))
-    else if (isDryRun) outcomes.set(id, retried({ ...plan, call }, null))
+    if (typeof plan === 'string') {
+      outcomes.set(id, refused(id, name, plan))
+      continue
+    }
+    const disorder = isByFilter ? null : await checkOrder(call, ids, deps)
+    const checked = { ...plan, call, warning: [plan.warning, disorder].filter(Boolean).join('; ') || null }
+    if (isDryRun) outcomes.set(id, retried(checked, null))
     else {
-      planned.set(id, { ...plan, call })
+      planned.set(id, checked)
       outcomes.set(id, refused(id, name, 'in_progress'))
     }
   }
@@ -126,12 +171,13 @@ async function send(
   const history = requireHistory(deps)
   requireTaskBroker(deps)
   const retries = [...planned.keys()].map((taskId) => ({ taskId, retryId: deps.newId() }))
-  const claimed = (await history.claimCallRetries({ retries, leaseMs })).flatMap(
-    ({ taskId, retryId, outcome }) => {
-      const plan = planned.get(taskId)
-      return outcome === 'claimed' && plan !== undefined ? [{ ...plan, retryId }] : []
-    },
+  const claims = new Map(
+    (await history.claimCallRetries({ retries, leaseMs })).map((claim) => [claim.taskId, claim]),
   )
+  const claimed = [...planned].flatMap(([id, plan]) => {
+    const claim = claims.get(id)
+    return claim?.outcome === 'claimed' ? [{ ...plan, retryId: claim.retryId }] : []
+  })
   const at = deps.clock.now()
   const published = await publishCalls(
     claimed.map(({ toMessage, retryId }) => toMessage(retryId, at)),

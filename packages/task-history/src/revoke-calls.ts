@@ -23,9 +23,11 @@ export async function revokeCalls(
 ): Promise<TaskCallChangesView> {
   const { terminate, dry_run: isDryRun } = request
   const history = requireHistory(deps)
-  const { ids, page } = await selectCalls(request, { states: unfinishedStates }, deps)
+  const { ids: given, page } = await selectCalls(request, { states: unfinishedStates }, deps)
+  const retries = await findRetries(request.filter === undefined ? given : [], deps)
+  const ids = [...new Set([...given, ...retries.values()])]
   const unknown: string[] = []
-  const items = await mapInBatches(ids, async (batch) => {
+  const decided = await mapInBatches(ids, async (batch) => {
     const calls = new Map((await history.findCalls(batch)).map((call) => [call.taskId, call]))
     const ends = await findStoredEnds(batch, deps)
     unknown.push(...batch.filter((id) => !calls.has(id) && !ends.has(id)))
@@ -38,7 +40,8 @@ export async function revokeCalls(
       return { ...item, message: [operatorFails, item.message].filter(Boolean).join('; ') }
     })
   })
-  const revoked = items.flatMap(({ id, outcome }) => (outcome === 'revoked' ? [id] : []))
+  const items = decided.slice(0, given.length).map((item) => answerByRetry(item, retries, decided))
+  const revoked = decided.flatMap(({ id, outcome }) => (outcome === 'revoked' ? [id] : []))
   if (isDryRun || revoked.length === 0) return { ...page, items }
 
   const broker = requireTaskBroker(deps)
@@ -57,6 +60,33 @@ export async function revokeCalls(
     'BROKER_UNAVAILABLE',
     'the revocation is stored, but workers may not have received it; repeat the request',
   )
+}
+
+/** Maps each of these calls that was retried, and each of their retries that was, to the id of its retry. */
+async function findRetries(ids: readonly string[], deps: CallDeps): Promise<ReadonlyMap<string, string>> {
+  const retries = new Map<string, string>()
+  for (let next = ids; next.length > 0;) {
+    const calls = await mapInBatches(next, (batch) => requireHistory(deps).findCalls(batch))
+    for (const { taskId, retriedAs } of calls) if (retriedAs !== null) retries.set(taskId, retriedAs)
+    next = calls.flatMap(({ retriedAs }) => (retriedAs === null || retries.has(retriedAs) ? [] : retriedAs))
+    await deps.admitCalls?.(next)
+  }
+  return retries
+}
+
+/** A call that was retried goes on under the id of its latest retry. */
+function answerByRetry(
+  item: TaskCallOutcomeView,
+  retries: ReadonlyMap<string, string>,
+  decided: readonly TaskCallOutcomeView[],
+): TaskCallOutcomeView {
+  const ids = new Set([item.id])
+  for (const id of ids) ids.add(retries.get(id) ?? id)
+  const latest = [...ids].at(-1)
+  const retry = latest === item.id ? undefined : decided.find(({ id }) => id === latest)
+  if (retry?.outcome !== 'revoked') return item
+  const message = [`its retry ${retry.id} is revoked`, retry.message].filter(Boolean).join('; ')
+  return { ...retry, id: item.id, message, retried_as: retry.id }
 }
 
 function decide(

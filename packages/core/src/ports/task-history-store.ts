@@ -227,9 +227,13 @@ export interface TaskHistoryStore {
    * successes after it was due. Otherwise it is `revoked` once it has expired. A later report takes precedence over both.
    */
   resolveWaitingCalls(batch: { readonly quietMs: number; readonly limit: number }): Promise<number>
-  /** Latest `changedAt` first. A call that changes while you page moves before the pages already read. */
+  /** By default, latest `changedAt` first. A call that changes while you page moves before the pages already read. */
   listCalls(
-    query: CallFilter & { readonly limit: number; readonly cursor?: string },
+    query: CallFilter & {
+      readonly limit: number
+      readonly cursor?: string
+      readonly isOldestFirst?: boolean
+    },
   ): Promise<Page<RecordedCall>>
   countCalls(filter: CallFilter): Promise<number>
   /** Whether sampling left out successes that match the filter. */

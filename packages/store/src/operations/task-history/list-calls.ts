@@ -30,16 +30,17 @@ function readCall({
 
 export const listCalls: Operation<'listCalls'> = async (database, query) => {
   const { after, rowLimit, toPage } = readPageRequest('calls', ['instant', 'text'], query)
+  const [direction, isPast] = query.isOldestFirst === true ? [sql`asc`, sql`>`] : [sql`desc`, sql`<`]
   const isOnPage =
-    after === null ? sql`true` : sql`(changed_at, task_id) < (${toTimestamp(after[0])}, ${after[1]})`
+    after === null ? sql`true` : sql`(changed_at, task_id) ${isPast} (${toTimestamp(after[0])}, ${after[1]})`
   // The inner query names only indexed columns, so the table is read for the rows of the page alone.
   const rows = await searchCalls<CallRow>(
     database,
     query,
     sql`select ${callColumns} from task_calls where task_id = any(array(
         select task_id from task_calls where ${matchesFilter(query)} and ${isOnPage}
-        order by changed_at desc, task_id desc limit ${rowLimit}
-      )) order by "changedAt" desc, task_id desc`,
+        order by changed_at ${direction}, task_id ${direction} limit ${rowLimit}
+      )) order by "changedAt" ${direction}, task_id ${direction}`,
   )
   const { items, cursor } = toPage(rows, ({ changedAt, taskId }) => [changedAt, taskId])
   return { items: items.map((row) => readCall(row)[0]), cursor }
