@@ -1,8 +1,15 @@
 /** Answers the requests of `task list` and `task retry` from the journal, as the scheduler does from its history. */
 import type { BodyOf, Client } from '@celeriac/client'
 import { maxCallsPerChange, type TaskCallChangesView, type TaskCallFilter } from '@celeriac/contracts/http'
-import type { CallState, StoredFailure } from '@celeriac/core'
-import { readRecord, refused, requireRetried, toSummary, type FailureList } from '@celeriac/queue/failures'
+import type { CallState } from '@celeriac/core'
+import {
+  readRecord,
+  refused,
+  requireRetried,
+  toSummary,
+  type FailureList,
+  type ListedFailure,
+} from '@celeriac/queue/failures'
 import { usageFault } from '../cli-fault.ts'
 
 export type CallSource = Pick<Client, 'listTaskCalls' | 'retryTaskCall' | 'retryTaskCalls'>
@@ -42,7 +49,7 @@ async function retryMany(
   }
   let matched = 0
   if (isDryRun) for await (const _ of select(failures, filter)) matched += 1
-  const page = await mapPage(select(failures, filter, cursor), maxCallsPerChange, (each) =>
+  const page = await mapPage(select(failures, filter, cursor, 'listOldestFirst'), maxCallsPerChange, (each) =>
     failures.retry(each, request),
   )
   return { dry_run: isDryRun, matched: isDryRun ? matched : null, until: filter.until, ...page }
@@ -52,26 +59,27 @@ function select(
   failures: FailureList,
   filter: TaskCallFilter,
   cursor?: string,
-): AsyncIterable<StoredFailure> {
+  method: 'list' | 'listOldestFirst' = 'list',
+): AsyncIterable<ListedFailure> {
   if (filter.state?.some((state) => state !== 'failed' && state !== 'rejected') === true)
     throw usageFault('without a scheduler, only failed and rejected calls are kept; leave out --state')
-  if (cursor === undefined) return failures.list(filter)
-  const [, at, key] = /^(\d{1,15})\.([\w-]+)$/.exec(cursor) ?? []
+  if (cursor === undefined) return failures[method](filter)
+  const [, at, key] = /^(\d{1,16})\.([\w-]+)$/.exec(cursor) ?? []
   if (key === undefined) throw usageFault('--cursor takes the next_cursor of an earlier list')
-  return failures.list(filter, { at: Number(at), key })
+  return failures[method](filter, { at: Number(at), key })
 }
 
 async function mapPage<Item>(
-  failures: AsyncIterable<StoredFailure>,
+  failures: AsyncIterable<ListedFailure>,
   limit: number,
-  toItem: (failure: StoredFailure) => Item | Promise<Item>,
+  toItem: (failure: ListedFailure) => Item | Promise<Item>,
 ): Promise<{ items: Item[]; next_cursor: string | null }> {
   const items: Item[] = []
   let cursor: string | null = null
   for await (const failure of failures) {
     if (items.length >= limit) return { items, next_cursor: cursor }
     items.push(await toItem(failure))
-    cursor = `${failure.at}.${failure.key}`
+    cursor = `${failure.place}.${failure.key}`
   }
   return { items, next_cursor: null }
 }

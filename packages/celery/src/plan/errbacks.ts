@@ -12,7 +12,7 @@ import { stepFailedName, taskFailedName, type SignatureDict } from '../protocol/
 export type IsInline = (errback: SignatureDict) => boolean
 
 /** Marks an errback that takes `(request, exception, traceback)`. `celeriac/errbacks.py` writes it too. */
-const takesFailureHeader = 'celeriac_takes_failure'
+export const takesFailureHeader = 'celeriac_takes_failure'
 
 /** The mark travels with the signature, because the worker of the failed task may not know the errback. */
 export const markTakesFailure = (errback: Node): Node =>

@@ -1,4 +1,4 @@
-import type { ResultTuple } from '@celeriac/celery'
+import type { CallInstance, ResultTuple } from '@celeriac/celery'
 import type { WaitOptions } from '../result/completions.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 
@@ -37,6 +37,8 @@ export interface ResultAccess {
   /** Started. */
   backend(): Promise<ResultBackend>
   revoke(taskIds: readonly string[], options: RevokeOptions): Promise<void>
+  /** Gives the id of the call that was last sent to retry this one. `instance` tells the calls of a chosen id apart. */
+  findRetry?(taskId: string, instance?: CallInstance): Promise<string | undefined>
   /** The result that Celery writes as a tuple. */
   resultOf(tuple: ResultTuple): AnyResult
 }

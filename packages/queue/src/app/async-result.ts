@@ -9,6 +9,7 @@ import {
   toTaskError,
 } from '@celeriac/celery'
 import { listRevokedIds } from '../canvas/flow-ids.ts'
+import { renewResult } from '../failures/retry/renew-result.ts'
 import { completions } from '../result/completions.ts'
 import type { AnyResult, GetOptions, ResultAccess, RevokeOptions } from './any-result.ts'
 
@@ -80,6 +81,19 @@ export class AsyncResult<Value = unknown> implements AnyResult<Value> {
   async children(): Promise<readonly AnyResult[]> {
     const meta = await this.meta()
     return (meta?.children ?? []).map((child) => this.#access.resultOf(child))
+  }
+
+  /**
+   * Gives the handle of the call's latest retry from the failure list or the history, or this handle if there is none.
+   * @throws AppError CONFIG_INVALID, STORE_UNAVAILABLE
+   */
+  async followRetries(): Promise<AsyncResult<Value>> {
+    const status = this.#isIgnored ? 'PENDING' : await this.status()
+    const retried =
+      status === 'SUCCESS' ? null : await renewResult(this.toJSON(), this.#access, status === 'FAILURE')
+    if (retried === null) return this
+    const latest = await (this.#access.resultOf(retried) as AsyncResult<Value>).followRetries()
+    return this.#isIgnored ? new AsyncResult(latest.id, this.#access, latest.parent, true) : latest
   }
 
   /** Workers do not start the task any more; with `terminate`, the one that runs it ends it. */

@@ -3,7 +3,6 @@ import {
   createInstance,
   innerNodes,
   nodeFromDict,
-  onlyInstance,
   planNode,
   type CallInstance,
   type CanvasPlan,
@@ -12,6 +11,7 @@ import {
   type Node,
   type ResultTuple,
   type SignatureOptions,
+  type TaskMeta,
   type TaskNode,
 } from '@celeriac/celery'
 import { AppError, type Instant, type MarkedTransaction } from '@celeriac/core'
@@ -22,6 +22,8 @@ import { hasChosenId, identifyCanvas } from '../identity/identify-canvas.ts'
 import { deferToCommit } from '../identity/identify-calls.ts'
 import { markTransaction, type Transaction } from '../outbox/transaction.ts'
 import { viewOfCall } from '../result/call-view.ts'
+import { CallBatcher } from '../result/postgres/call-batcher.ts'
+import { isSharedBackend } from '../result/revocation-records.ts'
 import { madeHeader, replacesHeader } from '../revocation/call-time.ts'
 import { currentHandler } from '../worker/plain/app/current-task.ts'
 import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/app/task-context.ts'
@@ -47,18 +49,20 @@ interface Prepared {
   readonly call: Callable
   readonly node: Node
   readonly options: SignatureOptions
-  readonly instance: CallInstance
+  readonly access: ResultAccess
 }
 
-interface IdentifiedPlan extends Pick<CanvasPlan, 'steps' | 'result'> {
-  readonly instance: CallInstance
-}
+type PreparedPlan = Pick<CanvasPlan, 'steps' | 'result'> & Pick<Prepared, 'access'>
 
 /** Takes a call through the middleware, and then into a transaction, to the running handler's worker, or to the broker. */
 export class Caller {
   /** A worker runs this application's handlers in this process. */
   isServed = false
   readonly #deps: CallerDeps
+  readonly #states = new CallBatcher<string, TaskMeta | undefined>(async (ids) => {
+    const found = await (await this.#deps.access.backend()).find(ids)
+    return ids.map((id) => found.get(id))
+  }, 1_000)
 
   constructor(deps: CallerDeps) {
     this.#deps = deps
@@ -123,17 +127,36 @@ export class Caller {
   /** The instance tells a call from the earlier ones with its id, and keeps their revocations from covering it. */
   #prepare(call: Callable, options: SignatureOptions, replacesAt?: Instant): Prepared {
     const node = call instanceof Signature ? checkedNode(call.node) : nodeFromDict(dictOf(call))
-    if (!hasChosenId(node, options)) return { call, node, options, instance: onlyInstance }
+    if (!hasChosenId(node, options)) return { call, node, options, access: this.#deps.access }
     const instance = createInstance(
       replacesAt ?? this.#deps.connections.revocations.now(),
       replacesAt !== undefined,
     )
     const [dict, identified] = identifyCanvas([dictOf(call), options], instance)
-    return { call: dict, node: nodeFromDict(dict), options: identified, instance }
+    const ids = [options, ...tasksOf(node).map((task) => task.options)].flatMap(({ task_id: id }) => id ?? [])
+    return {
+      call: dict,
+      node: nodeFromDict(dict),
+      options: identified,
+      access: this.#accessFor(instance, ids),
+    }
+  }
+
+  /** The call does not wait for the read of the states that its ids hold already. */
+  #accessFor(instance: CallInstance, ids: readonly string[]): ResultAccess {
+    const { access, connections } = this.#deps
+    const earlier = Promise.all(
+      isSharedBackend(connections.backend) ? ids.map((id) => this.#states.add(id)) : [],
+    ).catch(() => [])
+    return {
+      ...access,
+      backend: async () => viewOfCall(await access.backend(), instance, connections, await earlier),
+      findRetry: async (id) => access.findRetry?.(id, instance),
+    }
   }
 
   async #sendNow(prepared: Prepared): Promise<AnyResult> {
-    const { call, options, instance } = prepared
+    const { call, options, access } = prepared
     const context = this.#ownContext()
     // The worker knows the ids that follow from the task, and remembers its children.
     if (context !== null) {
@@ -141,7 +164,7 @@ export class Caller {
       const result = await context.apply(dict, options)
       const said = options.ignore_result ?? dict.options.ignore_result
       const isOne = result !== null && dict.subtask_type === null && this.#isIgnored(dict.task, said)
-      return this.#resultOf(result, instance, isOne ? new Set([result[0][0]]) : undefined)
+      return this.#resultOf(result, access, isOne ? new Set([result[0][0]]) : undefined)
     }
     const publisher = await this.#deps.connections.publisher.get()
     const plan = this.#plan(prepared)
@@ -206,11 +229,11 @@ export class Caller {
     return this.#deps.tasks.find(task.name) === task || task.name.startsWith('celery.') ? context : null
   }
 
-  #plan({ node, options, instance }: Prepared, current: CurrentTask | null = null): IdentifiedPlan {
+  #plan({ node, options, access }: Prepared, current: CurrentTask | null = null): PreparedPlan {
     const { replyTo, needsChordMembers } = this.#deps.connections.backend
     const context = { newId, replyTo, needsChordMembers, current }
     const { steps, result } = planNode(node, { options }, context)
-    return { steps, result, instance }
+    return { steps, result, access }
   }
 
   /** A call cannot undo what its task is declared with: the worker stores nothing then. */
@@ -220,17 +243,12 @@ export class Caller {
     return said === true || ignoreResult === true
   }
 
-  #resultOfPlan({ result, steps, instance }: IdentifiedPlan): AnyResult {
-    return this.#resultOf(result, instance, ignoredResults(steps, this.#isIgnored))
+  #resultOfPlan({ result, steps, access }: PreparedPlan): AnyResult {
+    return this.#resultOf(result, access, ignoredResults(steps, this.#isIgnored))
   }
 
-  #resultOf(tuple: ResultTuple | null, instance: CallInstance, ignored?: ReadonlySet<string>): AnyResult {
-    const { access, connections } = this.#deps
-    const own =
-      instance.text === ''
-        ? access
-        : { ...access, backend: async () => viewOfCall(await access.backend(), instance, connections) }
-    if (tuple !== null) return resultOfTuple(tuple, own, ignored)
+  #resultOf(tuple: ResultTuple | null, access: ResultAccess, ignored?: ReadonlySet<string>): AnyResult {
+    if (tuple !== null) return resultOfTuple(tuple, access, ignored)
     throw new AppError('TASK_CANVAS_INVALID', 'an empty chain has no result')
   }
 }

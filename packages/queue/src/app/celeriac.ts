@@ -8,6 +8,7 @@ import type { DurableContext } from '../durable/durable-context.ts'
 import { emitEvent } from '../durable/events.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import type { FailedCall, FailureFilter } from '../failures/failed-call.ts'
+import { addRetries, findRetryResult } from '../failures/retry/retry-marks.ts'
 import { reportPurge } from '../history/report-purge.ts'
 import { AppLimits } from '../limits/app-limits.ts'
 import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/app/task-context.ts'
@@ -52,6 +53,7 @@ export class Celeriac {
     backend: () => this.#connections.startedBackend.get(),
     revoke: (taskIds, revoke) => this.#revoke(taskIds, revoke),
     resultOf: (tuple) => this.resultFrom(tuple),
+    findRetry: (id, instance) => findRetryResult(this.#limits.journal, id, instance),
   }
   #connections!: Connections
   #caller!: Caller
@@ -70,8 +72,11 @@ export class Celeriac {
         logger,
         serializer: controlSerializer(options),
       },
-      async (ids, send) => {
-        const sent = await this.#connections.revocations.revoke(ids, send)
+      async (given, send) => {
+        const ids = await addRetries(this.#limits.journal, given, clock)
+        const sent = await this.#connections.revocations.revoke(ids, (further) =>
+          send({ task_id: ids, ...further }),
+        )
         // Running workers do this themselves, and a call that is not woken is still refused when its turn comes.
         if (this.#limits.isUsed) await this.#limits.withdraw(ids).catch(() => 0)
         return sent
@@ -176,7 +181,7 @@ export class Celeriac {
     return new AsyncResult(taskId, this.#access)
   }
 
-  /** Lists the calls that have failed and were not retried, newest first. @throws AppError CONFIG_INVALID, STORE_UNAVAILABLE */
+  /** Lists the calls that have failed and were not retried, by default newest first. @throws AppError CONFIG_INVALID, STORE_UNAVAILABLE */
   async *failures(filter: FailureFilter = {}): AsyncGenerator<FailedCall, void> {
     const { listFailedCalls } = await import('../failures/app-failures.ts')
     yield* listFailedCalls(filter, this.#connections, this.#limits.journal, (id) => this.result(id))

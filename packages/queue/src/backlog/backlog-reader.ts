@@ -1,5 +1,6 @@
 import { callHeader, parseIdentity } from '@celeriac/celery'
 import type { Broker, Clock, Instant, JsonObject } from '@celeriac/core'
+import { readEarlierIds } from '../revocation/call-time.ts'
 import { systemClock, within } from '@celeriac/runtime'
 
 /** An unknown value is undefined. @internal */
@@ -76,7 +77,9 @@ export class BacklogReader {
 }
 
 /** A retry keeps the time of its first attempt, so only its ETA counts. The result is not finite for a call without a time. */
-function readDueTime({ [callHeader]: identity, id, eta, retries }: JsonObject): number {
-  const madeAt = (retries ? null : parseIdentity(identity, id).time) ?? -Infinity
+function readDueTime(headers: JsonObject): number {
+  const { [callHeader]: identity, id, eta, retries } = headers
+  const madeAt =
+    (retries ? null : (readEarlierIds({ headers })?.at ?? parseIdentity(identity, id).time)) ?? -Infinity
   return Math.max(madeAt, typeof eta === 'string' ? Date.parse(eta) : -Infinity)
 }

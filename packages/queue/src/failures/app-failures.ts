@@ -11,7 +11,9 @@ import { requireRetried } from './retry/retry-outcomes.ts'
 import { readRecord } from './stored-failure.ts'
 
 const name = z.string().min(1)
-const filterSchema = z.strictObject({ task: name, queue: name, since: z.date() }).partial()
+const filterSchema = z
+  .strictObject({ task: name, queue: name, since: z.date(), oldestFirst: z.boolean() })
+  .partial()
 const retrySchema = z
   .strictObject({
     args: z.array(z.unknown()),
@@ -47,6 +49,7 @@ export async function* listFailedCalls(
     await connections.startedBackend.get()
     return connections.connectBroker()
   }
+  let hasWarned = false
   const failures = new FailureList({
     journal,
     clock,
@@ -55,6 +58,14 @@ export async function* listFailedCalls(
     signer,
     replyTo: backend.replyTo,
     broker,
+    now: () => connections.revocations.now(),
+    onOutOfOrder(id, text) {
+      if (hasWarned) return
+      hasWarned = true
+      const advice = `${text}, as app.failures({ oldestFirst: true }) lists them`
+      if (options.logger === undefined) process.emitWarning(`the call ${id}: ${advice}`, 'CeleriacWarning')
+      else logger.warn({ task_id: id }, advice)
+    },
   })
   const retry = async (failure: StoredFailure, given: FailureRetryOptions = {}): Promise<AsyncResult> => {
     check(retrySchema, given, 'retry()')
@@ -63,7 +74,7 @@ export async function* listFailedCalls(
     const outcome = await failures.retry(failure, { ...texts, queue, detach, from_repr: false })
     return resultOf(requireRetried(outcome).retried_as ?? '')
   }
-  for await (const failure of failures.list({
+  for await (const failure of failures[filter.oldestFirst === true ? 'listOldestFirst' : 'list']({
     name: filter.task,
     queue: filter.queue,
     since: filter.since?.toISOString(),

@@ -6,6 +6,8 @@ export interface FailureFilter {
   readonly task?: string
   readonly queue?: string
   readonly since?: Date
+  /** Lists them in the order in which the calls were made, which is the order for retrying them. @default false */
+  readonly oldestFirst?: boolean
 }
 
 export interface FailureRetryOptions {

@@ -9,17 +9,14 @@ import {
   type SignatureDict,
   type TaskCall,
 } from '@celeriac/celery'
-import { derivedId } from '@celeriac/runtime'
 import { readReplacedCalls } from '../canvas/replaced-calls.ts'
 import type { ResultWriter } from '../worker/plain/settling/result-writer.ts'
 import { ChordJournal } from './chord-journal.ts'
 import { failReplacedCalls, listTaskIds, type FlowDeps } from './replaced-ends.ts'
+import { resumedIdOf } from './retry/renew-result.ts'
 import { canResume, renewFollowers } from './retry/retry-followers.ts'
 
 type ReturnedPart = Extract<CanvasStep, { kind: 'return_part' }>
-
-/** The namespace of the ids that the body of a resumed chord gets. */
-const resumedChords = '6f0c1a52-8d3e-4b7a-9c41-2e5b7d90a3f6'
 
 const notKept =
   'a retried member has succeeded, but the results of its chord were not kept; apply the chord again'
@@ -84,7 +81,7 @@ export async function addRetriedPart(
   if (part.state !== 'SUCCESS') return null
   const [groupId = '', partId = ''] = [marked.options[failedPartOption]].flat().map(String)
   const old = { ...marked, options: without(marked.options, failedPartOption) }
-  const body = renewFollowers({ chord: old }, derivedId(groupId, resumedChords))['chord'] as SignatureDict
+  const body = renewFollowers({ chord: old }, resumedIdOf(groupId))['chord'] as SignatureDict
   // The end is noted before the body fails. A failed body without that note was ended by a worker that keeps no results.
   const hasEnded = [...(await writer.find(listTaskIds([old]))).values()].some(
     ({ status }) => status === 'FAILURE',

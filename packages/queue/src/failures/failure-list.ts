@@ -4,14 +4,15 @@
  */
 import type { MessageSigner } from '@celeriac/celery'
 import type { RetryTaskCallBody, TaskCallFilter, TaskCallOutcomeView } from '@celeriac/contracts'
-import type { Broker, Clock, FailurePage, JournalContents, StoredFailure } from '@celeriac/core'
+import type { Broker, Clock, FailurePage, Instant, JournalContents, StoredFailure } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { HistorySender } from '../history/history-sender.ts'
 import type { AppJournal } from '../journal/app-journal.ts'
 import { derivedIds } from '../worker/plain/settling/step-runner.ts'
 import { matchesFilter, toRetriedCall } from './failure-views.ts'
-import { alreadyRetried, publishFaults, refused, retryCauses } from './retry/retry-outcomes.ts'
-import { planRetry, type RetryPlan } from './retry/retry-plan.ts'
+import { findMark, readMarks } from './retry/retry-marks.ts'
+import { alreadyRetried, outOfOrder, publishFaults, refused, retryCauses } from './retry/retry-outcomes.ts'
+import { findPlace, planRetry, type RetriedCall, type RetryPlan } from './retry/retry-plan.ts'
 import {
   chordResultsTask,
   failureBounds,
@@ -19,7 +20,6 @@ import {
   putEntry,
   readRecord,
   toRetryKey,
-  toRetryPrefix,
 } from './stored-failure.ts'
 
 export interface FailureListDeps {
@@ -30,6 +30,9 @@ export interface FailureListDeps {
   readonly signer: MessageSigner | null
   readonly replyTo: string | null
   readonly broker: () => Promise<Broker>
+  /** Gives the time of a retry, after the revocations that the application has made. @default the clock's */
+  readonly now?: () => Instant
+  readonly onOutOfOrder?: (id: string, message: string) => void
 }
 
 /** `isCause` marks the retry of a call for a replaced call. Its own causes are not followed, which rules out a cycle. */
@@ -42,28 +45,69 @@ const pageSize = 50
 const staysParked =
   'the original message stays parked or dead-lettered, so celeriac parked replay could run the call again'
 
-const findRetryId = ({ entries }: JournalContents): string | undefined =>
-  entries.find(({ name }) => name === 'sent')?.value
+/** `place` is the time by which the list is sorted. */
+export type ListedFailure = StoredFailure & { readonly place: number }
+
+type Place = Pick<ListedFailure, 'callId' | 'key' | 'place'> & { readonly lane: unknown }
+
+function readCall(failure: StoredFailure): RetriedCall {
+  const record = readRecord(failure)
+  return { ...toRetriedCall(record), startedAt: record.started_at ?? record.at, keptHeaders: record.kept }
+}
+
+/** Calls of one millisecond differ by microseconds, so those are the unit. */
+function toPlace(failure: StoredFailure): Place {
+  const { order, lane } = findPlace(readCall(failure))
+  return { callId: failure.callId, key: failure.key, place: Math.round(order * 1_000), lane }
+}
+
+const byPlace = (left: Omit<Place, 'callId' | 'lane'>, right: Omit<Place, 'callId' | 'lane'>): number =>
+  left.place - right.place || Number(left.key > right.key) - Number(left.key < right.key)
 
 export class FailureList {
   readonly #deps: FailureListDeps
   #history: HistorySender | undefined
+  /** The failures of each task that keep an order, oldest first. They are read once, so that a loop stays linear. */
+  readonly #ordered = new Map<string, Promise<Place[]>>()
 
   constructor(deps: FailureListDeps) {
     this.#deps = deps
   }
 
   /** Yields the newest first, so a retry that fails meanwhile is not reached. `after` is where an earlier listing ended. */
-  async *list(filter: TaskCallFilter, after?: FailurePage['before']): AsyncGenerator<StoredFailure, void> {
+  async *list(filter: TaskCallFilter, after?: FailurePage['before']): AsyncGenerator<ListedFailure, void> {
     const store = await this.#deps.journal.open()
     const since = Math.max(this.#oldest, filter.since === undefined ? 0 : Date.parse(filter.since))
     let before = after ?? (filter.until === undefined ? undefined : { at: Date.parse(filter.until), key: '' })
     do {
       const page = await store.listFailures({ task: filter.name, since, before, limit: pageSize })
-      yield* page.filter((each) => each.task !== chordResultsTask && matchesFilter(readRecord(each), filter))
+      for (const each of page)
+        if (each.task !== chordResultsTask && matchesFilter(readRecord(each), filter))
+          yield { ...each, place: each.at }
       const last = page[pageSize - 1]
       before = last && { at: last.at, key: last.key }
     } while (before !== undefined)
+  }
+
+  /** Yields the failures that there are now, in the order in which their calls were made. Only their keys are held in memory. */
+  async *listOldestFirst(
+    filter: TaskCallFilter,
+    after?: FailurePage['before'],
+  ): AsyncGenerator<ListedFailure, void> {
+    const store = await this.#deps.journal.open()
+    for (const { callId, key, place } of await this.#listPlaces(filter)) {
+      if (after !== undefined && byPlace({ key, place }, { key: after.key, place: after.at }) <= 0) continue
+      let page: readonly StoredFailure[] = []
+      do page = await store.listFailures({ callId, before: page.at(-1), limit: pageSize })
+      while (page.length === pageSize && !page.some((each) => each.key === key))
+      yield* page.filter((each) => each.key === key).map((each) => ({ ...each, place }))
+    }
+  }
+
+  async #listPlaces(filter: TaskCallFilter): Promise<Place[]> {
+    const places: Place[] = []
+    for await (const failure of this.list(filter)) places.push(toPlace(failure))
+    return places.sort(byPlace)
   }
 
   /** Finds the latest failure of an id. */
@@ -73,13 +117,18 @@ export class FailureList {
     )[0]
   }
 
+  /** Sends the oldest first, and answers in the order of `ids`. */
   async retryIds(ids: readonly string[], request: RetryRequest): Promise<TaskCallOutcomeView[]> {
-    const outcomes: TaskCallOutcomeView[] = []
-    for (const id of new Set(ids)) {
+    const outcomes = new Map<string, TaskCallOutcomeView | null>(ids.map((id) => [id, null]))
+    const found: (Place & { readonly failure: StoredFailure })[] = []
+    for (const id of outcomes.keys()) {
       const failure = await this.find(id)
-      outcomes.push(await (failure === undefined ? this.#explainMissing(id) : this.retry(failure, request)))
+      if (failure === undefined) outcomes.set(id, await this.#explainMissing(id))
+      else found.push({ ...toPlace(failure), failure })
     }
-    return outcomes
+    for (const { callId, failure } of found.sort(byPlace))
+      outcomes.set(callId, await this.retry(failure, request))
+    return [...outcomes.values()].filter((outcome) => outcome !== null)
   }
 
   async retry(failure: StoredFailure, request: RetryRequest): Promise<TaskCallOutcomeView> {
@@ -95,9 +144,8 @@ export class FailureList {
 
   /** Finds the id of a call's latest retry. */
   async findRetry(id: string): Promise<string | undefined> {
-    const { journal } = this.#deps
-    const key = (await (await journal.open()).findJournals(toRetryPrefix(id))).toSorted().at(-1)
-    return key === undefined ? key : findRetryId(await journal.read(key))
+    const marks = (await readMarks(this.#deps.journal, id)).at(-1)
+    return marks && findMark(marks, 'sent')?.value
   }
 
   async #explainMissing(id: string): Promise<TaskCallOutcomeView> {
@@ -110,19 +158,37 @@ export class FailureList {
     const { journal, prefix, signer } = this.#deps
     const { callId: id, task: name } = failure
     const claims = await journal.read(toRetryKey(failure))
-    const earlierId = findRetryId(claims)
+    const earlierId = findMark(claims, 'sent')?.value
     if (earlierId !== undefined) return alreadyRetried(id, name, earlierId)
-    const call = toRetriedCall(readRecord(failure))
+    const call = readCall(failure)
     const byCauses =
       request.isCause !== true &&
       (await retryCauses(call, request, (ids) => this.retryIds(ids, { ...request, isCause: true })))
+    if (byCauses && byCauses.retried_as !== null && request.dry_run !== true)
+      await putEntry(journal, toRetryKey(failure), 'partial')
     if (byCauses) return byCauses
     const plan = planRetry(call, request, prefix, false, signer)
     if (typeof plan === 'string') return refused(id, name, plan)
     const isParked = call.reason === 'poison' || call.reason === 'malformed'
-    const message = [plan.warning, isParked && staysParked].filter(Boolean).join('; ') || null
+    const disorder = await this.#checkOrder(failure, request.dry_run === true)
+    const message = [plan.warning, disorder, isParked && staysParked].filter(Boolean).join('; ') || null
     const planned = { id, name, outcome: 'retried', reason: null, message, retried_as: null } as const
     return request.dry_run === true ? planned : this.#send(toRetryKey(failure), claims, plan, planned)
+  }
+
+  /** Warns if the retry overtakes an older failed call with which it keeps an order. */
+  async #checkOrder(failure: StoredFailure, isDryRun: boolean): Promise<string | null> {
+    const own = toPlace(failure)
+    if (own.lane === undefined) return null
+    const listing = this.#ordered.get(failure.task) ?? this.#listPlaces({ name: failure.task })
+    this.#ordered.set(failure.task, listing)
+    const places = await listing
+    const first = places.find(({ lane }) => lane === own.lane)
+    const index = places.findIndex(({ key }) => key === own.key)
+    if (index >= 0) places.splice(index, 1)
+    if (first === undefined || byPlace(first, own) >= 0) return null
+    if (!isDryRun) this.#deps.onOutOfOrder?.(failure.callId, outOfOrder(first.callId))
+    return outOfOrder(first.callId)
   }
 
   /** Claims are numbered, so two requests that have read the same entries compete for one name. */
@@ -135,7 +201,7 @@ export class FailureList {
     const { journal, clock, logger, prefix, replyTo } = this.#deps
     const { id, name } = planned
     const retryId = derivedIds(key)()
-    const at = clock.now()
+    const at = this.#deps.now?.() ?? clock.now()
     const message = plan.toMessage(retryId, at, replyTo)
     const broker = await this.#deps.broker()
     const last = entries.at(-1)

@@ -1,13 +1,13 @@
 import type { TaskCall } from '@celeriac/celery'
-import { retryOfHeader, type HistoryRecord } from '@celeriac/contracts/messages'
+import { retryOfHeader } from '@celeriac/contracts/messages'
 import { AppError, isAppError, type Instant, type StoredFailure } from '@celeriac/core'
 import { backoffMs, within } from '@celeriac/runtime'
 import type { AppJournal } from '../journal/app-journal.ts'
 import { CallBatcher } from '../result/postgres/call-batcher.ts'
 import { retryBackoff } from '../worker/delivery/patience.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
-import { resumesHeader } from './failure-headers.ts'
-import { failureBounds, markRetried, readRecord, toKey, toStoredFailure } from './stored-failure.ts'
+import { claimFailure } from './retry/retry-marks.ts'
+import { failureBounds, toStoredFailure, type FailureRecord } from './stored-failure.ts'
 
 type WriterNode = Pick<WorkerNode, 'clock' | 'logger' | 'patience'>
 
@@ -35,23 +35,17 @@ export class FailureWriter {
     this.#node = node
   }
 
-  async add(record: HistoryRecord, callKey: string): Promise<void> {
+  async add(record: FailureRecord, callKey: string): Promise<void> {
     const failure = toStoredFailure(record, callKey)
     await this.attempt(() => this.#batches.add(failure))
   }
 
-  /** Removes the failure that this call was sent to retry. The scheduler cannot, because it has no access to the journal. */
-  async removeRetried({ id, headers }: TaskCall): Promise<void> {
-    const callId = headers[retryOfHeader]
-    if (typeof callId !== 'string') return
-    const key = toKey(callId, headers[resumesHeader])
-    await this.attempt(async () => {
-      const failures = await (await this.journal.open()).listFailures({ callId, limit: batchSize })
-      const retried = failures.find((each) =>
-        resumesHeader in headers ? each.key === key : !readRecord(each).message?.body,
-      )
-      if (retried !== undefined) await markRetried(this.journal, retried, id)
-    })
+  /** Takes the failure that this call retries off the list. Resolves with false if another retry has done that. */
+  async claim(call: TaskCall): Promise<boolean> {
+    return (
+      !(retryOfHeader in call.headers) ||
+      (await this.attempt(() => claimFailure(this.journal, call))) !== false
+    )
   }
 
   /** Resolves with undefined if the store is unreachable, full or not migrated. */

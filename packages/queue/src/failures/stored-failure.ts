@@ -1,6 +1,6 @@
 /** A stored failure holds the history's record of the call, which is masked already. */
 import type { HistoryRecord } from '@celeriac/contracts/messages'
-import type { FailureBounds, StoredFailure } from '@celeriac/core'
+import type { FailureBounds, JsonObject, StoredFailure } from '@celeriac/core'
 import { hash } from 'node:crypto'
 import type { AppJournal } from '../journal/app-journal.ts'
 
@@ -13,7 +13,7 @@ export const toKey = (...parts: readonly unknown[]): string =>
   hash('sha256', JSON.stringify(parts), 'base64url').slice(0, 22)
 
 /** A redelivery gives the same key, so a call is listed once. */
-export const toStoredFailure = (record: HistoryRecord, callKey: string): StoredFailure => ({
+export const toStoredFailure = (record: FailureRecord, callKey: string): StoredFailure => ({
   key: toKey(record.id, callKey),
   callId: record.id,
   task: record.name,
@@ -21,8 +21,8 @@ export const toStoredFailure = (record: HistoryRecord, callKey: string): StoredF
   value: JSON.stringify({ ...record, token: callKey }),
 })
 
-/** `token` is the call's key, which a retry needs also if the message was withheld. */
-export type FailureRecord = HistoryRecord & { readonly token?: string }
+/** `token` is the call's key, and `kept` some of its headers. A retry needs them also if the message was withheld. */
+export type FailureRecord = HistoryRecord & { readonly token?: string; readonly kept?: JsonObject }
 
 export const readRecord = ({ value }: StoredFailure): FailureRecord => JSON.parse(value) as FailureRecord
 

@@ -5,6 +5,7 @@ import { errorTypeOf } from '@celeriac/runtime'
 import { waitedHeader, type JournalState } from '../durable/journal-records.ts'
 import { answersStep } from '../failures/answers-step.ts'
 import type { FailureWriter } from '../failures/failure-writer.ts'
+import { describeForRetry } from '../failures/retry/retried-identity.ts'
 import { unknownTaskLabel } from '../worker/plain/metrics.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { Settlement, TaskEnd } from '../worker/plain/settling/settlement.ts'
@@ -125,7 +126,7 @@ export class WorkerHistory {
         this.#keep(task, () =>
           taskRecord(task, outcome, this.#clock.now(), this, { end, failure, runtimeMs }),
         ),
-      this.failures?.removeRetried(task.call),
+      this.failures?.claim(task.call).then(() => undefined),
     )
   }
 
@@ -188,7 +189,8 @@ export class WorkerHistory {
 
   async #keep(task: PlainTask, build: () => HistoryRecord): Promise<void> {
     try {
-      if (!answersStep(task.call)) await this.failures?.add(build(), callKeyOf(task.call))
+      if (!answersStep(task.call))
+        await this.failures?.add({ ...build(), kept: describeForRetry(task) }, callKeyOf(task.call))
     } catch (error) {
       this.#options.logger.warn(
         { exc_type: errorTypeOf(error), task_id: task.id },

@@ -20,6 +20,7 @@ import {
 import type { AppError, CallError, Delivery, Instant, JsonObject } from '@celeriac/core'
 import type { ReplacedCall } from '../canvas/replaced-calls.ts'
 import { causesHeader, journalHeader, callKeyHeader } from '../failures/failure-headers.ts'
+import { describeForRetry } from '../failures/retry/retried-identity.ts'
 import { identifyReceived } from '../identity/identify-calls.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { TaskEnd } from '../worker/plain/settling/settlement.ts'
@@ -92,7 +93,10 @@ export function taskRecord(
   const { withheld } = display.secrets
   const notes =
     failures && state !== 'revoked' ? { [callKeyHeader]: callKeyOf(task.call), [journalHeader]: true } : {}
-  record.message = withheld === null && isSmall ? storedMessage(delivery, notes) : undefined
+  record.message =
+    withheld === null && isSmall
+      ? storedMessage(delivery, { ...describeForRetry(task), ...notes })
+      : undefined
   if (record.message === undefined) record.message_omitted = withheld ?? 'too_large'
   return record
 }

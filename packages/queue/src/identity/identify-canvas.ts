@@ -22,7 +22,8 @@ import {
   type TaskValue,
 } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
-import { madeAt, madeHeader } from '../revocation/call-time.ts'
+import { dueHeader } from '../failures/failure-headers.ts'
+import { earlierIdsHeader, madeAt, madeHeader } from '../revocation/call-time.ts'
 import { withHeaders } from './identify-calls.ts'
 
 type Application = [SignatureDict, SignatureOptions]
@@ -125,4 +126,4 @@ export function keepIdentity(steps: readonly CanvasStep[], { headers }: TaskCall
   return steps.map((step) => (step.kind === 'publish' ? withHeaders(step, kept) : step))
 }
 
-const identityHeaders = new Set([callHeader, madeHeader])
+const identityHeaders = new Set([callHeader, madeHeader, earlierIdsHeader, dueHeader])

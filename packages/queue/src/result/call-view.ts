@@ -10,6 +10,9 @@ interface WaitingApp {
   readonly options: { readonly logger?: Logger }
 }
 
+/** The states that the ids of a call held when it was made. */
+type EarlierStates = readonly (TaskMeta | undefined)[]
+
 const lookAgainMs = 1_000
 const warnAfterMs = 30_000
 const warnedApps = new WeakSet<WaitingApp>()
@@ -19,8 +22,13 @@ const takenIdAdvice =
   'use a new taskId, forget() the old result before you call, or read the first result with app.result(id)'
 
 /** Shows a backend as the handles of one call see it: without the states of other calls that have the same ids. */
-export function viewOfCall(backend: ResultBackend, instance: CallInstance, app: WaitingApp): ResultBackend {
-  const view = new CallView(backend, instance, app)
+export function viewOfCall(
+  backend: ResultBackend,
+  instance: CallInstance,
+  app: WaitingApp,
+  earlier: EarlierStates,
+): ResultBackend {
+  const view = new CallView(backend, instance, app, earlier)
   return new Proxy(backend, {
     get(_, name): unknown {
       const owner = name in view ? view : backend
@@ -34,10 +42,12 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
   readonly #backend: ResultBackend
   readonly #instance: CallInstance
   readonly #app: WaitingApp
+  readonly #earlier: EarlierStates
   /** These ids hold another call's success, and no worker has stored a state of this call. */
   readonly #takenIds = new Set<string>()
 
-  constructor(backend: ResultBackend, instance: CallInstance, app: WaitingApp) {
+  constructor(backend: ResultBackend, instance: CallInstance, app: WaitingApp, earlier: EarlierStates) {
+    this.#earlier = earlier
     this.#backend = backend
     this.#instance = instance
     this.#app = app
@@ -126,6 +136,12 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
     return end
   }
 
+  /** The time alone would not do, because the clock of the worker that runs this call may be behind. */
+  #isEarlier({ task_id: id, date_done: doneAt }: TaskMeta): boolean {
+    const wasThere = this.#earlier.some((each) => each?.task_id === id && each.date_done === doneAt)
+    return wasThere && Date.parse(doneAt ?? '') <= (this.#instance.appliedAt ?? 0)
+  }
+
   #withCopies(taskIds: readonly string[]): readonly string[] {
     return taskIds.flatMap((id) => [id, copyIdOf(id, this.#instance)])
   }
@@ -133,7 +149,8 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
   #choose(underId: TaskMeta | undefined, copy: TaskMeta | undefined): TaskMeta | undefined {
     if (underId === undefined) return copy
     const owner = instanceOfMeta(underId)
-    // A state that cannot be attributed may be this call's, and no other would follow it.
+    if (owner === null && this.#isEarlier(underId)) return copy
+    // Any other state that cannot be attributed may be this call's, and no other would follow it.
     if (owner === null || owner.isUncertain) return copy ?? underId
     const isOwn = owner.text === this.#instance.text
     if (isOwn && readyStates.has(underId.status)) return underId

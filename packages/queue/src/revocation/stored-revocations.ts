@@ -7,6 +7,9 @@ import { Abandoned, retryBackoff } from '../worker/delivery/patience.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { TaskApp } from '../worker/plain/app/task-app.ts'
+import { readEarlierIds } from './call-time.ts'
+
+const listIds = ({ call }: PlainTask): readonly string[] => [call.id, ...(readEarlierIds(call)?.ids ?? [])]
 
 /**
  * Keeps a worker's revoked ids as complete as the store, so that a call needs no round trip. The store is read at the start,
@@ -60,7 +63,7 @@ export class StoredRevocations {
 
   /** Tells whether the worker's memory may lack a revocation of this task. */
   needsLookUp(task: PlainTask): boolean {
-    return this.#mayBeStored(task.id) || this.#mayHaveRecord(task)
+    return listIds(task).some((id) => this.#mayBeStored(id)) || this.#mayHaveRecord(task)
   }
 
   /** Adds what is stored about the task to the worker's memory. It waits for an unreachable store until the worker ends. */
@@ -69,8 +72,10 @@ export class StoredRevocations {
     const { id } = task
     const at = this.#mayHaveRecord(task) ? await findRevocationRecord(this.#app.backend, id) : null
     try {
-      const stored = this.#mayBeStored(id) ? await patience.call(() => this.#find(id)) : null
-      if (stored !== null) revoked.learn(stored)
+      for (const each of listIds(task)) {
+        const stored = this.#mayBeStored(each) ? await patience.call(() => this.#find(each)) : null
+        if (stored !== null) revoked.learn(stored)
+      }
     } catch (err) {
       if (!(err instanceof Abandoned)) this.#reportUnusable(err)
     }

@@ -1,6 +1,7 @@
 import { callHeader, planApply, writeIdentity } from '@celeriac/celery'
 import { AppError, type Instant } from '@celeriac/core'
 import { derivedId, isoOf } from '@celeriac/runtime'
+import { dueHeader } from '../failures/failure-headers.ts'
 import { signature } from '../canvas/signature.ts'
 import type { Destinations } from '../destinations.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
@@ -19,8 +20,6 @@ interface Firing {
   readonly isResent: boolean
 }
 
-/** Holds the due time in ISO 8601, for the handler. */
-const dueHeader = 'celeriac_due'
 /** Makes the worker check whether the first call of this due time has ended. */
 export const resentHeader = 'celeriac_resent'
 const idNamespace = '6f1d5c0e-8a47-4b39-9d52-3c7e0b6a41f8'

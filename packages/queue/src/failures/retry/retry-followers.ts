@@ -11,10 +11,11 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
-import { ExactNumber } from '@celeriac/core'
+import { ExactNumber, type Instant } from '@celeriac/core'
 import { retryOfHeader } from '@celeriac/contracts/messages'
 import { derivedId } from '@celeriac/runtime'
 import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
+import { earlierIdsHeader, madeHeader, readEarlierIds, writeEarlierIds } from '../../revocation/call-time.ts'
 
 export const noFollowers: TaskObject = { callbacks: null, errbacks: null, chain: null, chord: null }
 
@@ -72,7 +73,7 @@ export function canResume(body: TaskObject): boolean {
  * Gives every follower a new id. The old ids hold the failure in the result backend, so a worker would skip a redelivered step.
  * The ids are derived from `retryId`, so a retry that is sent twice has the same followers.
  */
-export function renewFollowers(embed: TaskObject, retryId: string): TaskObject {
+export function renewFollowers(embed: TaskObject, retryId: string, now?: Instant): TaskObject {
   const renewEach = (value: TaskValue): TaskValue => {
     if (Array.isArray(value)) return (value as readonly TaskValue[]).map(renewEach)
     return isTaskObject(value) ? renew(value) : value
@@ -95,7 +96,8 @@ export function renewFollowers(embed: TaskObject, retryId: string): TaskObject {
     const options = mapMembers(renamed, ['headers'], (headers) =>
       renewHeaders(objectOf(headers), given['task_id']),
     )
-    if (typeof signature['subtask_type'] !== 'string') return { ...signature, options }
+    if (typeof signature['subtask_type'] !== 'string')
+      return { ...signature, options: addEarlierId(options, given['task_id'], now) }
     const kwargs = mapMembers(objectOf(signature['kwargs']), ['tasks', 'header', 'body'], renewEach)
     return { ...signature, options, kwargs }
   }
@@ -105,7 +107,23 @@ export function renewFollowers(embed: TaskObject, retryId: string): TaskObject {
 /** The identity and the flow describe the old call. The step that had a replaced call's id is the retry of that call. */
 function renewHeaders(headers: TaskObject, oldId: TaskValue | undefined): TaskObject {
   const replaced = readReplacedCalls({ headers }).find(({ id }) => id === oldId)
-  return { ...without(headers, callHeader, flowHeader), ...(replaced && { [retryOfHeader]: replaced.id }) }
+  return {
+    ...without(headers, callHeader, madeHeader, flowHeader),
+    ...(replaced && { [retryOfHeader]: replaced.id }),
+  }
+}
+
+/** The handle of a chain has the old ids, and must still be able to revoke its steps. */
+function addEarlierId(
+  options: TaskObject,
+  oldId: TaskValue | undefined,
+  now: Instant | undefined,
+): TaskObject {
+  if (typeof oldId !== 'string' || now === undefined) return options
+  const headers = objectOf(options['headers'])
+  const ids = [...(readEarlierIds({ id: oldId, headers })?.ids ?? []), oldId]
+  const text = writeEarlierIds(options['task_id'] as string, ids, now)
+  return { ...options, headers: { ...headers, [earlierIdsHeader]: text } }
 }
 
 /** A relative expiry is kept; a point in time has probably passed. */

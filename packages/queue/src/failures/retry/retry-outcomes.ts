@@ -29,6 +29,9 @@ export const alreadyRetried = (id: string, name: string | null, retryId: string)
   retried_as: retryId,
 })
 
+export const outOfOrder = (olderId: string): string =>
+  `it is retried out of order, before the older failed call ${olderId} of its key; retry the oldest first`
+
 /** @throws AppError NOT_FOUND_TASK, CONFLICT_TASK_RETRY or BROKER_UNAVAILABLE if the retry was refused */
 export function requireRetried(outcome: TaskCallOutcomeView): TaskCallOutcomeView {
   if (outcome.outcome !== 'refused' && outcome.reason !== 'part_of_call') return outcome

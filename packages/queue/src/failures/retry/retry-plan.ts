@@ -1,16 +1,14 @@
 /**
- * Decides whether a recorded call can be retried, and makes the new message. A retry is a new call with a new id: the old id
+ * Decides whether a recorded call can be retried, and makes the new message. A retry gets a new id, because the old one
  * holds a stored failure, may be revoked, and has used up its retries.
  */
 import { headersSentAgain } from '@celeriac/broker'
 import {
-  callHeader,
   defined,
   newCall,
   rescuesHeader,
   signatureHeader,
   without,
-  writeIdentity,
   writeTask,
   type EncodedBody,
   type MessageSigner,
@@ -21,7 +19,7 @@ import { retryOfHeader, type HistoryMessage } from '@celeriac/contracts/messages
 import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
 import { derivedId } from '@celeriac/runtime'
 import { answersStep } from '../answers-step.ts'
-import { causesHeader, journalHeader, resumesHeader, callKeyHeader } from '../failure-headers.ts'
+import { causesHeader, journalHeader, laneHeader, resumesHeader, callKeyHeader } from '../failure-headers.ts'
 import { isPresumed, unfinishedStates } from './call-states.ts'
 import { hasNewArguments, readArguments } from './given-arguments.ts'
 import { isReservedQueue } from './reserved-queues.ts'
@@ -34,6 +32,7 @@ import {
   renewFollowers,
   reportsToChord,
 } from './retry-followers.ts'
+import { findOrder, identifyRetry, type FailedIdentity } from './retried-identity.ts'
 import type { RetryRefusal } from './retry-refusals.ts'
 import { encodeBody, openBody, type CallBody } from './stored-body.ts'
 
@@ -41,15 +40,18 @@ export type RetriedCall = Pick<
   RecordedCallDetails,
   'taskId' | 'name' | 'state' | 'source' | 'queue' | 'reason'
 > &
-  Pick<RecordedCallDetails, 'rootId' | 'parentId' | 'args' | 'kwargs' | 'message'> & {
+  Pick<RecordedCallDetails, 'rootId' | 'parentId' | 'args' | 'kwargs' | 'message'> &
+  Pick<FailedIdentity, 'sentAt' | 'startedAt'> & {
     readonly callKey?: string | undefined
+    /** The failure list keeps these also if the message is withheld. */
+    readonly keptHeaders?: JsonObject | undefined
   }
 
 export interface RetryPlan {
   readonly queue: string
   /** An effect of the retry that the user did not ask for. */
   readonly warning: string | null
-  /** The same id gives the same call. `now` becomes its time. */
+  /** The same id gives the same call. Revocations after `now` cover it. */
   readonly toMessage: (retryId: string, now?: number, replyTo?: string | null) => OutgoingMessage
 }
 
@@ -59,7 +61,7 @@ interface Content {
   readonly priority?: number
   readonly warning?: string
   readonly isChordMember?: boolean
-  readonly encode: (retryId: string) => EncodedBody
+  readonly encode: (retryId: string, now?: number) => EncodedBody
 }
 
 const hiddenArguments = { argsrepr: '(...)', kwargsrepr: '{...}' }
@@ -75,6 +77,17 @@ export function findCauses({ reason, message }: RetriedCall): readonly string[] 
   const stored = reason === 'dependency' ? readStoredMessage(message) : ''
   const ids = typeof stored === 'string' ? null : stored.headers[causesHeader]
   return Array.isArray(ids) && ids.length > 0 ? ids.map(String) : null
+}
+
+const toIdentity = (call: RetriedCall, stored: HistoryMessage | string): FailedIdentity => ({
+  ...call,
+  headers: { ...(typeof stored !== 'string' && stored.headers), ...call.keptHeaders },
+})
+
+/** Where a failed call stands among others. Only a call that keeps its order has a lane. */
+export function findPlace(call: RetriedCall): { readonly order: number; readonly lane: unknown } {
+  const identity = toIdentity(call, readStoredMessage(call.message))
+  return { order: findOrder(identity), lane: identity.headers[laneHeader] }
 }
 
 export function planRetry(
@@ -118,13 +131,13 @@ export function planRetry(
       // A worker that does not know the mark on the body must not count the member in its old group again.
       group: content.isChordMember === true ? derivedId('group', id) : null,
     }
-    const message = writeTask(fresh, { exchange: '', routingKey: queue }, content.encode(id))
+    const message = writeTask(fresh, { exchange: '', routingKey: queue }, content.encode(id, now))
     Object.assign(
       message.headers,
       content.headers,
       defined({ [retryOfHeader]: taskId, [resumesHeader]: callKey }),
     )
-    if (now !== undefined) message.headers[callHeader] = writeIdentity({ time: now, id })
+    if (now !== undefined) Object.assign(message.headers, identifyRetry(toIdentity(call, stored), id, now))
     if (signer !== null) message.headers[signatureHeader] = signer.sign(message)
     return { ...message, maxBytes: maxTaskBytes }
   }
@@ -132,7 +145,7 @@ export function planRetry(
   return { queue, warning: warnings.join('; ') || null, toMessage }
 }
 
-/** These headers describe the old call and its deliveries, as do all that begin with `celeriac_`. */
+/** These headers describe the old call and its deliveries, as do those that begin with `celeriac_`. */
 const oldCallHeaders = [
   'id',
   'root_id',
@@ -204,8 +217,8 @@ function reuse(
   if (!hasFollowers(body.embed) && !hasNewArguments(options)) return unchanged
 
   const given = hasNewArguments(options) ? readArguments(options, body.serializer) : null
-  const embedFor = (retryId: string): TaskObject =>
-    options.detach ? noFollowers : renewFollowers(embed, retryId)
+  const embedFor = (retryId: string, now?: number): TaskObject =>
+    options.detach ? noFollowers : renewFollowers(embed, retryId, now)
   return {
     ...unchanged,
     headers: { ...(without(headers, 'compression') as JsonObject), ...given?.reprs },
@@ -213,7 +226,7 @@ function reuse(
     ...(body.serializer !== 'json' && {
       warning: `its ${body.serializer} body is written again, so a key that is a number becomes text`,
     }),
-    encode: (retryId) => encodeBody({ ...body, ...given?.values, embed: embedFor(retryId) }),
+    encode: (retryId, now) => encodeBody({ ...body, ...given?.values, embed: embedFor(retryId, now) }),
   }
 }
 

@@ -2,7 +2,7 @@ import type { Clock, Instant } from '@celeriac/core'
 import { z } from 'zod'
 import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
 import type { Revocation } from '../../result/result-backend.ts'
-import { madeAt, type HasHeaders } from '../../revocation/call-time.ts'
+import { madeAt, readEarlierIds, type HasHeaders } from '../../revocation/call-time.ts'
 import { IdFilter } from '../../revocation/id-filter.ts'
 
 /** Celery 5.7 tells other workers a list of revoked ids. Older versions and ours tell the time of each by its id. */
@@ -110,11 +110,17 @@ export class RevokedIds {
     return messages[0] && this.findOfReplaced(messages[0])
   }
 
-  /** Finds the revocation of a call whose replacement this message is part of. */
+  /** Finds the revocation of a call that this message retries, or whose replacement it is part of. */
   findOfReplaced(message: HasHeaders): Revocation | undefined {
     for (const { id, time } of readReplacedCalls(message)) {
       const known = this.#find(id)
       if (known?.isReplaced === false && time <= known.at) return known
+    }
+    const earlier = readEarlierIds(message)
+    for (const id of earlier?.ids ?? []) {
+      const known = this.#find(id)
+      // A call that takes the earlier id stores no result under the retry's id, so the retry stores its own end.
+      if (known !== undefined && (earlier?.at ?? 0) <= known.at) return { ...known, isReplaced: false }
     }
     return undefined
   }

@@ -5,6 +5,7 @@ import { Destinations } from '../../destinations.ts'
 import { DurableCalls } from '../../durable/durable-calls.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
+import { isNewRetry } from '../../failures/retry/retried-identity.ts'
 import { identifyReceived } from '../../identity/identify-calls.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
@@ -274,7 +275,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       this.free(received)
       return this.refuse(received, 'expired')
     }
-    return this.revocations.needsLookUp(received) ? this.#startUnlessRevoked(received) : this.#start(received)
+    const needsCheck = this.revocations.needsLookUp(received) || isNewRetry(received)
+    return needsCheck ? this.#startUnlessRevoked(received) : this.#start(received)
   }
 
   /** A task that has waited at the broker may have outwaited every worker that heard of its revocation. */
@@ -282,7 +284,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     const { id, call, deliveries } = received
     if (this.revocations.needsLookUp(received)) await this.revocations.lookUp(received)
     const isRevoked = this.options.revoked.findCovering(id, deliveries) !== undefined || this.stamps.has(call)
-    if (!isRevoked) return this.#start(received)
+    const isSecond =
+      !isRevoked && isNewRetry(received) && (await this.#deps.history.failures?.claim(call)) === false
+    if (!isRevoked && !isSecond) return this.#start(received)
     this.free(received)
     this.refuse(received, 'revoked')
   }

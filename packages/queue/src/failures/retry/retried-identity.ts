@@ -1,0 +1,58 @@
+/** A retry has an id of its own, but is the call that failed. These headers carry that across. */
+import { callHeader, defined, parseIdentity, takesFailureHeader, writeIdentity } from '@celeriac/celery'
+import type { Instant, JsonObject } from '@celeriac/core'
+import { waitedHeader } from '../../durable/journal-records.ts'
+import { readTimes, sentHeader } from '../../limits/call-note.ts'
+import { StoredCall } from '../../limits/stored-call.ts'
+import { earlierIdsHeader, readEarlierIds, writeEarlierIds } from '../../revocation/call-time.ts'
+import type { PlainTask } from '../../worker/plain/plain-task.ts'
+import { dueHeader, laneHeader } from '../failure-headers.ts'
+
+/** What is known of a failed call. Its message may have been withheld, or have come from Python without a time. */
+export interface FailedIdentity {
+  readonly taskId: string
+  readonly headers: JsonObject
+  readonly sentAt?: Instant | null | undefined
+  readonly startedAt?: Instant | null | undefined
+}
+
+const pick = (headers: Readonly<Record<string, unknown>>, ...names: readonly string[]): JsonObject =>
+  Object.fromEntries(names.flatMap((name) => (name in headers ? [[name, headers[name]]] : []))) as JsonObject
+
+/** Gives the headers that the record of a failure needs for its retry. None holds an argument. */
+export function describeForRetry({ call, limited, deliveries }: PlainTask): JsonObject {
+  const kept = pick(call.headers, callHeader, dueHeader, earlierIdsHeader)
+  if (limited === null) return kept
+  const { key, position } = StoredCall.of(deliveries[0])?.note ?? {}
+  // A call without a time counts from its arrival.
+  const time = readTimes(call).madeAt ?? position?.order
+  const isOrdered = limited.group !== '' && key === undefined
+  return {
+    ...kept,
+    ...defined({ [sentHeader]: time?.toFixed(4) }),
+    ...(isOrdered && { [laneHeader]: limited.group }),
+  }
+}
+
+/** Tells whether the task is a retry from the failure list or the history that has not run yet. */
+export const isNewRetry = ({ call }: PlainTask): boolean =>
+  earlierIdsHeader in call.headers && call.retries === 0 && !(waitedHeader in call.headers)
+
+const findTime = ({ taskId, headers, sentAt, startedAt }: FailedIdentity): Instant | null =>
+  parseIdentity(headers[callHeader], taskId).time ?? sentAt ?? startedAt ?? null
+
+/** Gives the time by which failed calls are retried oldest first. */
+export const findOrder = (failed: FailedIdentity): Instant =>
+  Number(failed.headers[sentHeader]) || (findTime(failed) ?? 0)
+
+/** Gives the headers of the retry that is sent now under this id. */
+export function identifyRetry(failed: FailedIdentity, id: string, now: Instant): JsonObject {
+  const { taskId, headers } = failed
+  const { isDeferred } = parseIdentity(headers[callHeader], taskId)
+  const earlier = readEarlierIds({ id: taskId, headers })?.ids ?? []
+  return {
+    ...pick(headers, dueHeader, sentHeader, takesFailureHeader),
+    [callHeader]: writeIdentity({ time: findTime(failed) ?? now, isDeferred, id }),
+    [earlierIdsHeader]: writeEarlierIds(id, [...earlier, taskId], now),
+  }
+}
