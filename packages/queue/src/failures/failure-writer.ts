@@ -2,6 +2,7 @@ import type { TaskCall } from '@celeriac/celery'
 import { retryOfHeader } from '@celeriac/contracts/messages'
 import { AppError, isAppError, type Instant, type StoredFailure } from '@celeriac/core'
 import { backoffMs, within } from '@celeriac/runtime'
+import { afterUnref } from '../history/history-sender.ts'
 import type { AppJournal } from '../journal/app-journal.ts'
 import { CallBatcher } from '../result/postgres/call-batcher.ts'
 import { retryBackoff } from '../worker/delivery/patience.ts'
@@ -17,6 +18,7 @@ const waitMs = 10_000
 const probeIntervalMs = 1_000
 const warningIntervalMs = 60_000
 const batchSize = 50
+const sweepMs = { first: 60_000, next: 600_000 }
 
 /** Writes a worker's failures to the journal. Plain calls do not depend on that store, so no method rejects or waits long. */
 export class FailureWriter {
@@ -29,6 +31,7 @@ export class FailureWriter {
   /** It is null while the store works. */
   #probeAt: Instant | null = null
   #warnedAt = Number.NEGATIVE_INFINITY
+  #cancelSweep = afterUnref(sweepMs.first, () => this.#sweep())
 
   constructor(journal: AppJournal, node: WriterNode) {
     this.journal = journal
@@ -71,6 +74,18 @@ export class FailureWriter {
         await patience.pause(backoffMs(retryBackoff, tries))
       }
     }
+  }
+
+  stop(): void {
+    this.#cancelSweep()
+  }
+
+  /** Nothing in the store expires by itself, so old failures and retry claims are deleted even if no call fails. */
+  #sweep(): void {
+    this.#cancelSweep = afterUnref(sweepMs.next, () => this.#sweep())
+    this.journal.cleanUp()
+    const trimmed = this.journal.open().then((store) => store.addFailures([], failureBounds))
+    trimmed.catch(() => undefined)
   }
 
   #giveUp(err: unknown): void {

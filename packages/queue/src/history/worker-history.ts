@@ -184,6 +184,7 @@ export class WorkerHistory {
 
   stop(): Promise<void> {
     this.#cancelWatch?.()
+    this.failures?.stop()
     return this.#sender.stop()
   }
 

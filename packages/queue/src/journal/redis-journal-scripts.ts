@@ -150,7 +150,8 @@ return #keys`
 
 /**
  * `failures` is a hash of JSON by key. `failure-index` is sorted by name, and has three members for each failure: its time
- * and key after `all`, after its task and after its call's id.
+ * and key after `all`, after its task and after its call's id. Neither has a time to live, because the `volatile-` policies
+ * evict such keys. Workers of 0.5.0 still set one, and `allkeys-` policies evict any key, so a loss counts as dropped.
  */
 const failures = `${prelude}
 local list, index = prefix .. 'failures', prefix .. 'failure-index'
@@ -165,13 +166,16 @@ local function remove(key)
   if json then call('ZREM', index, membersOf(cjson.decode(json))) end
   if json then call('DECRBY', list .. '-bytes', #json) end
   return call('HDEL', list, key)
+end
+if call('EXISTS', list, index) < 2 then
+  local lost = math.max(call('HLEN', list), call('ZCARD', index) / 3, math.min(1, call('GET', list .. '-bytes') or 0))
+  call('DEL', list, index, list .. '-bytes')
+  if lost > 0 then call('INCRBY', prefix .. 'failure-drops', math.ceil(lost)) end
 end`
 
-/** ARGV: max, time to keep, and each failure as JSON. */
+/** ARGV: max, time to keep, the server's `maxmemory` or '', and each failure as JSON. */
 const addFailures = `${failures}
-if call('EXISTS', list, index) == 1 then call('DEL', list, index) end
-if call('EXISTS', list) == 0 then call('DEL', list .. '-bytes') end
-for at = 3, #ARGV do
+for at = 4, #ARGV do
   local f = cjson.decode(ARGV[at])
   local all, task, id = membersOf(f)
   if call('HSETNX', list, f.key, ARGV[at]) == 1 then
@@ -186,13 +190,13 @@ if excess > 0 then
   call('INCRBY', prefix .. 'failure-drops', excess)
 end
 -- This server may be the broker too, so failures must not crowd out calls.
-local memory = tonumber(tostring(redis.pcall('INFO', 'memory')):match('maxmemory:([1-9]%d*)') or '') or math.huge
+local memory = tonumber(tostring(redis.pcall('INFO', 'memory')):match('maxmemory:([1-9]%d*)') or ARGV[3]) or math.huge
 while call('INCRBY', list .. '-bytes', 0) > math.min(memory / 10, 128 * 2 ^ 20) do
   if remove(keyOf(call('ZRANGE', index, 0, 0)[1] or '')) == 0 then break end
   call('INCRBY', prefix .. 'failure-drops', 1)
 end
-call('PEXPIRE', list, ARGV[2])
-call('PEXPIRE', index, ARGV[2])`
+call('PERSIST', list)
+call('PERSIST', index)`
 
 const listFailures = `${failures}
 local page, found = cjson.decode(ARGV[1]), {}

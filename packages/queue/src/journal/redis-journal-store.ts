@@ -49,6 +49,8 @@ export class RedisJournalStore implements TaskJournalStore {
   readonly #server: RedisServer
   readonly #prefix: string
   #client: RedisClient<Commands> | null = null
+  /** Some hosted servers forbid `INFO` in scripts. */
+  #maxMemory = ''
 
   constructor(server: RedisServer, scope: string, keyPrefix = '') {
     this.#server = server
@@ -60,6 +62,7 @@ export class RedisJournalStore implements TaskJournalStore {
     if (this.#client !== null) return
     const client = await createRedisClient<Commands>(this.#server, { name: 'celeriac-journal', scripts })
     await connectRedis(client)
+    this.#maxMemory = /^maxmemory:([1-9]\d*)/m.exec(await client.info('memory').catch(() => ''))?.[1] ?? ''
     this.#client = client
   }
 
@@ -114,7 +117,8 @@ export class RedisJournalStore implements TaskJournalStore {
   }
 
   async addFailures(failures: readonly StoredFailure[], { max, keepMs }: FailureBounds): Promise<void> {
-    await this.#run('addFailures', max, Math.ceil(keepMs), ...failures.map((each) => JSON.stringify(each)))
+    const texts = failures.map((each) => JSON.stringify(each))
+    await this.#run('addFailures', max, Math.ceil(keepMs), this.#maxMemory, ...texts)
   }
 
   async listFailures(page: FailurePage): Promise<readonly StoredFailure[]> {

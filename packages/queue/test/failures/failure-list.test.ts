@@ -1,7 +1,8 @@
 import { AppError } from '@celeriac/core'
 import { chain } from '@celeriac/tasks'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
+import { failureBounds } from '../../src/failures/stored-failure.ts'
 import { flowApp } from './flow-app.ts'
 
 const fail = (given) => Promise.reject(new Error(`refused ${JSON.stringify(given)}`))
@@ -107,4 +108,18 @@ it('lists a failure whose worker died between its result and its record', async 
   await startWorker()
   await pass(2_000)
   expect([ran, await failures()]).toMatchObject([['a'], [{ id }]])
+})
+
+it('deletes old failures although no call fails any more', async () => {
+  const { app, clock, startWorker, pass } = await flowApp()
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  await startWorker()
+  const store = await (await app.forWorker()).limits.journal.open()
+  const old = { key: 'k', callId: 'c', task: 't', at: clock.now() - failureBounds.keepMs, value: '' }
+  await store.addFailures([old], failureBounds)
+  await pass(100)
+  expect(await store.countFailures()).toEqual({ kept: 1, dropped: 0 })
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(await store.countFailures()).toEqual({ kept: 0, dropped: 0 })
 })

@@ -52,3 +52,24 @@ test('failures take a tenth of a Redis at most, and calls go on when it is full'
   admin.disconnect()
   await failAll(20)
 })
+
+test('failures outlast results on a Redis that evicts keys with a time to live, and a loss is counted', async () => {
+  const server = await OwnRedis.start(['maxmemory 4000000', 'maxmemory-policy volatile-lru'])
+  onTestFinished(() => server.kill())
+  const url = `redis://127.0.0.1:${server.port}`
+  const { app, failAll } = await setUp(url)
+  const admin = await createRedisClient(parseRedisUrl(url).server, {})
+  await connectRedis(admin)
+  onTestFinished(() => admin.disconnect())
+  await failAll(5)
+  // The refused retry leaves its claim.
+  await expect((await listFailures(app))[0].retry({ queue: 'missing' })).rejects.toThrow('not retried')
+  await app.emit('paid')
+  const keys = await admin.keys('*journals:*')
+  expect(new Set(await Promise.all(keys.map((key) => admin.pttl(key))))).toEqual(new Set([-1]))
+  for (let index = 0; index < 200; index++) await admin.set(`result${index}`, 'x'.repeat(50_000), 'EX', 600)
+  expect(await listFailures(app)).toHaveLength(5)
+  await admin.del(keys.find((key) => key.endsWith('failures')))
+  const store = await (await app.forWorker()).limits.journal.open()
+  expect(await store.countFailures()).toEqual({ kept: 0, dropped: 5 })
+})
