@@ -69,6 +69,40 @@ test('a failure that the application retries counts as retried before a worker g
   expect(await listFailed()).toEqual([])
 })
 
+test('retries go oldest first, are revoked by their first id, and run once if the application retries too', async () => {
+  const { api, app, listFailed } = await setup({ limitStore: 'memory://' })
+  const post = async (path, body) =>
+    (
+      await api.call('POST', `/api/v1/${path}`, {
+        type: 'application/json',
+        body: JSON.stringify(body),
+      })
+    ).body
+  const ran = []
+  const handler = ([n]) => (ran.push(n) <= 5 ? Promise.reject(new Error('no')) : n)
+  const task = app.task('event', z.tuple([z.int()]), handler, { concurrency: { max: 1, ordered: true } })
+  const worker = await app.worker()
+  const ids = []
+  for (const n of [1, 2, 3, 4]) ids.push((await task.delay(n)).id)
+  await expect.poll(listFailed, patience).toHaveLength(4)
+  const early = await post('task-retries', { ids: [ids[1]], dry_run: true })
+  expect(early.items[0].message).toContain(`out of order, before the older failed call ${ids[0]}`)
+  // The oldest call fails again, and is then the latest failure.
+  await post(`task-calls/${ids[0]}/retry`, {})
+  await expect.poll(listFailed, patience).toHaveLength(4)
+  await app.queue('celery').pause()
+
+  const { items } = await post('task-retries', { filter: { name: 'event' } })
+  expect(items.slice(1).map(({ id }) => id)).toEqual(ids.slice(1))
+  const revoked = await post('task-revocations', { ids: [ids[2]] })
+  expect(revoked.items).toMatchObject([{ id: ids[2], outcome: 'revoked', retried_as: items[2].retried_as }])
+  const second = await (await app.failures().next()).value.retry()
+  await app.queue('celery').resume()
+  await second.get({ timeout: 20 })
+  await worker.stop()
+  expect(ran.slice(5)).toEqual([1, 2, 4])
+})
+
 test('editors see the masked steps of a durable call that waits, whatever the sampling', async () => {
   const { api, app, show } = await setup({ history: { sample: 0 } })
   const score = app.task('score', z.tuple([]), () => 7)

@@ -149,7 +149,7 @@ test('a call whose queue is missing stays retryable', async () => {
 
 test('a filter is counted by a dry run, and continued by cursor past the calls that are refused', async () => {
   const many = Array.from({ length: 503 }, (_, index) =>
-    failure(`many-${index}`, 'many', index < 500 ? { message: 'redacted', at: Date.now() - 1_000 } : {}),
+    failure(`many-${index}`, 'many', index < 500 ? { message: 'redacted' } : { at: Date.now() - 1_000 }),
   )
   await record(...many, failure('fine', 'many', { state: 'succeeded', error: undefined }))
   const [filter, entries] = [{ name: 'many' }, (await audited('task.retry')).length]

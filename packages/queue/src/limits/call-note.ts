@@ -75,9 +75,9 @@ export function readTimes(call: TaskCall): CallTimes {
   const { time, isDeferred } = readIdentity(call)
   const text = call.headers[sentHeader]
   const given = typeof text === 'string' ? Number.parseFloat(text) : Number.NaN
-  const madeAt = Number.isFinite(given) ? given : time
-  if (madeAt === null) return noTimes
   const isResent = retryOfHeader in call.headers
+  const madeAt = Number.isFinite(given) && !isResent ? given : time
+  if (madeAt === null) return noTimes
   return {
     madeAt,
     sentAt: call.eta === null ? madeAt : Math.max(madeAt, Date.parse(call.eta)),

@@ -91,6 +91,27 @@ test('a wait that an older worker would never end names the cause, in its timeou
   expect(lines).toHaveLength(1)
 })
 
+test.each([
+  ['before the call', 'PENDING'],
+  ['afterwards, by a clock that is behind', 'SUCCESS'],
+])('a result that Python has stored %s leaves the handle at %s', async (when, status) => {
+  const { app, job, clock, pass } = await setUp()
+  const meta = {
+    task_id: 'x',
+    status: 'SUCCESS',
+    result: 1,
+    date_done: new Date(clock.now() - 5).toISOString(),
+  }
+  const { backend } = await app.forWorker()
+  await backend.start()
+  const store = () => backend.store([{ meta, replyTo: null }])
+  if (status === 'PENDING') await store()
+  const handle = await job.applyAsync({ args: [2], taskId: 'x' })
+  await pass(100)
+  await store()
+  expect(await handle.status(), when).toBe(status)
+})
+
 test('a replacement takes the id from a call that was running', async () => {
   const { app, job, pass, startWorker } = await setUp()
   await startWorker()

@@ -32,10 +32,17 @@ async function renew(
     return retryId === undefined ? null : { result: [[retryId, null], null], retryId }
   }
   // A chord that still waits for a member keeps the ids of its body.
-  for (const member of hasFailed ? members : [])
-    if ((await renew(member, access, hasFailed)) !== null)
-      return { result: [[resumedIdOf(id), null], []], retryId: resumedIdOf(id) }
-  return null
+  if (!hasFailed) return null
+  const latest = await Promise.all(members.map((member) => findLatest(member, access)))
+  if (latest.every((each, index) => each === members[index])) return null
+  // The body gets its new ids only once no member has failed.
+  const failed = await Promise.all(latest.map((each) => access.resultOf(each).failed()))
+  return failed.includes(true) ? null : { result: [[resumedIdOf(id), null], []], retryId: resumedIdOf(id) }
+}
+
+async function findLatest(result: ResultTuple, access: ResultAccess): Promise<ResultTuple> {
+  const retried = await renewResult(result, access, true)
+  return retried === null ? result : findLatest(retried, access)
 }
 
 /** Gives the result that takes this one's place since it, or a step before it, was retried. It is null if none was. */

@@ -1,5 +1,6 @@
 /** A retry has an id of its own, but is the call that failed. These headers carry that across. */
 import { callHeader, defined, parseIdentity, takesFailureHeader, writeIdentity } from '@celeriac/celery'
+import { retryOfHeader } from '@celeriac/contracts/messages'
 import type { Instant, JsonObject } from '@celeriac/core'
 import { waitedHeader } from '../../durable/journal-records.ts'
 import { readTimes, sentHeader } from '../../limits/call-note.ts'
@@ -21,7 +22,7 @@ const pick = (headers: Readonly<Record<string, unknown>>, ...names: readonly str
 
 /** Gives the headers that the record of a failure needs for its retry. None holds an argument. */
 export function describeForRetry({ call, limited, deliveries }: PlainTask): JsonObject {
-  const kept = pick(call.headers, callHeader, dueHeader, earlierIdsHeader)
+  const kept = pick(call.headers, callHeader, dueHeader, earlierIdsHeader, retryOfHeader)
   if (limited === null) return kept
   const { key, position } = StoredCall.of(deliveries[0])?.note ?? {}
   // A call without a time counts from its arrival.
@@ -38,12 +39,11 @@ export function describeForRetry({ call, limited, deliveries }: PlainTask): Json
 export const isNewRetry = ({ call }: PlainTask): boolean =>
   earlierIdsHeader in call.headers && call.retries === 0 && !(waitedHeader in call.headers)
 
-const findTime = ({ taskId, headers, sentAt, startedAt }: FailedIdentity): Instant | null =>
-  parseIdentity(headers[callHeader], taskId).time ?? sentAt ?? startedAt ?? null
-
-/** Gives the time by which failed calls are retried oldest first. */
-export const findOrder = (failed: FailedIdentity): Instant =>
-  Number(failed.headers[sentHeader]) || (findTime(failed) ?? 0)
+/** Gives the time at which the call was first made. Failed calls are retried in that order. */
+export function findTime({ taskId, headers, sentAt, startedAt }: FailedIdentity): Instant | null {
+  const noted = retryOfHeader in headers ? 0 : Number(headers[sentHeader])
+  return noted || (parseIdentity(headers[callHeader], taskId).time ?? sentAt ?? startedAt ?? null)
+}
 
 /** Gives the headers of the retry that is sent now under this id. */
 export function identifyRetry(failed: FailedIdentity, id: string, now: Instant): JsonObject {
@@ -51,7 +51,9 @@ export function identifyRetry(failed: FailedIdentity, id: string, now: Instant):
   const { isDeferred } = parseIdentity(headers[callHeader], taskId)
   const earlier = readEarlierIds({ id: taskId, headers })?.ids ?? []
   return {
-    ...pick(headers, dueHeader, sentHeader, takesFailureHeader),
+    ...pick(headers, dueHeader, takesFailureHeader),
+    // Workers of 0.5 go by this time. By the first one, they would answer a unique call with its own failure.
+    [sentHeader]: now.toFixed(4),
     [callHeader]: writeIdentity({ time: findTime(failed) ?? now, isDeferred, id }),
     [earlierIdsHeader]: writeEarlierIds(id, [...earlier, taskId], now),
   }

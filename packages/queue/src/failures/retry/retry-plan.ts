@@ -32,7 +32,7 @@ import {
   renewFollowers,
   reportsToChord,
 } from './retry-followers.ts'
-import { findOrder, identifyRetry, type FailedIdentity } from './retried-identity.ts'
+import { findTime, identifyRetry, type FailedIdentity } from './retried-identity.ts'
 import type { RetryRefusal } from './retry-refusals.ts'
 import { encodeBody, openBody, type CallBody } from './stored-body.ts'
 
@@ -87,7 +87,7 @@ const toIdentity = (call: RetriedCall, stored: HistoryMessage | string): FailedI
 /** Where a failed call stands among others. Only a call that keeps its order has a lane. */
 export function findPlace(call: RetriedCall): { readonly order: number; readonly lane: unknown } {
   const identity = toIdentity(call, readStoredMessage(call.message))
-  return { order: findOrder(identity), lane: identity.headers[laneHeader] }
+  return { order: findTime(identity) ?? 0, lane: identity.headers[laneHeader] }
 }
 
 export function planRetry(
