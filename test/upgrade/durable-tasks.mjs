@@ -12,6 +12,15 @@ export function createApp(options) {
     return [first, child, await ctx.waitFor('upgraded', { timeout: 3_600 }), SIDE]
   }
   const holdOnOld = (_, { retry }) => (SIDE === 'old' ? retry({ countdown: 20, hold: true }) : SIDE)
+  async function travel(_, ctx) {
+    const sides = [await ctx.step('start', () => SIDE)]
+    for (const leg of ['there', 'back'])
+      sides.push(await ctx.waitFor(leg).then(() => ctx.step(`${leg} by`, () => SIDE)))
+    return sides
+  }
+  const failOnNew = () => (SIDE === 'new' ? Promise.reject(new Error(SIDE)) : SIDE)
+  declare('travel', travel, { durable: true })
+  declare('single', failOnNew, { unique: { for: 0 } })
   declare('side', () => SIDE)
   declare('remember', remember, { durable: true })
   declare('broken', () => Promise.reject(new Error(SIDE)))

@@ -62,9 +62,8 @@ async function mixOn(options: object, old: Version, start: Start): Promise<void>
     const newWorker = await now.startWorker()
     await checkLeft()
     expect(await get(now.app.result('reused'))).toBe('first')
-    // A result without a token may be the new call's own, so the handle shows it until that call has ended.
     const reused = await now.app.sendTask('echo', ['second'], {}, { taskId: 'reused' })
-    await until(async () => expect(await get(reused)).toBe('second'))
+    expect(await get(reused)).toBe('second')
     expect(await get(before.app.result('reused'))).toBe('first')
     expect(await get(await now.app.sendTask('unique', [{ key: 'to-old', n: 9 }]))).toMatchObject({ n: 0 })
     const failures = []

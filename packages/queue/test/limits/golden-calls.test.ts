@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { identifyReceived } from '../../src/identity/identify-calls.ts'
 import { copyIdOf } from '../../src/result/own-results.ts'
+import { readEarlierIds } from '../../src/revocation/call-time.ts'
 import { limitedApp } from './limited-app.ts'
 
 const madeAt = 1_700_000_000_000
@@ -104,6 +105,12 @@ test('a message without a stamp keeps its token, and the copy of a result its ke
       "call.BxtOlh-fwJC0JHJy",
     ]
   `)
+})
+
+test('a retry names the earlier ids of its call', () => {
+  const headers = { celeriac_earlier: '{"id":"second","ids":["first"],"at":1700000000000}' }
+  expect(readEarlierIds({ id: 'second', headers })).toEqual({ id: 'second', ids: ['first'], at: madeAt })
+  expect(readEarlierIds({ id: 'its child', headers })).toBeNull()
 })
 
 test('a call still has the headers that workers of 0.4 read', async () => {
