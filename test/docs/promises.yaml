@@ -850,11 +850,16 @@ pages:
         tests:
           - apps/scheduler/test/tasks/task-calls.itest.ts > a task is called with every digit of its numbers, and audited without its arguments
           - apps/scheduler/test/tasks/task-calls.itest.ts > the call %j is refused as %s, and is not recorded
-      - says: [The new call is due]
+      - says: [These rules also hold, A crash |]
         tests:
           - packages/queue/test/failures/retry-plan.test.ts > a retry is a new call that is due now, with the arguments, limits and headers of the old one
           - apps/scheduler/test/tasks/task-calls.itest.ts > concurrent and repeated requests retry a call once, and link the two calls
           - apps/scheduler/test/tasks/task-calls.itest.ts > after a crash between publishing and settling, the call is not shown as retried and is sent again under the same id
+      - says: [What it keeps, Order |, Cancelling |, Reading |, Two retries]
+        tests:
+          - packages/queue/test/calls-model/calls-model.test.ts
+          - packages/queue/test/failures/same-call.test.ts
+          - apps/scheduler/test/tasks/flow-failures.itest.ts > retries go oldest first, are revoked by their first id, and run once if the application retries too
       - says: [The retry of a poison]
         tests:
           - apps/scheduler/test/tasks/unreported-ends.itest.ts > a retry deletes the parked message of its call, and no other
