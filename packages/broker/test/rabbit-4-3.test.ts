@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { buildTopology, createAmqpBroker, delayedDeliveryTopology } from '@celeriac/broker'
 import type { Broker, Delivery } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
@@ -95,6 +95,39 @@ test('a delivery that takes longer than the timeout of consumers costs those bes
   }
   await expect.poll(() => deliveries.length, patient).toBe(2 * often + 2)
   expect(rabbit.dropped).toBe(0)
+})
+
+test('a consumer that is cancelled learns the timeout from the age of its oldest delivery', async () => {
+  const { rabbit, connect } = await setup()
+  const broker = await connect()
+  const [deliveries, timeouts]: [Delivery[], number[]] = [[], []]
+  let now = performance.now()
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now)
+  onTestFinished(() => clock.mockRestore())
+  await broker.consume({
+    queue: 'jobs',
+    prefetch: 3,
+    onDelivery: (delivery) => void deliveries.push(delivery),
+    onTimeout: (timeoutMs) => void timeouts.push(Math.round(timeoutMs)),
+  })
+  for (const [index, body] of ['done', 'long', 'other'].entries()) {
+    rabbit.put(body)
+    await expect.poll(() => deliveries.length, patient).toBe(index + 1)
+    now += 30_000
+  }
+  deliveries[0].ack()
+  rabbit.timeOut('long')
+  await expect.poll(() => timeouts, patient).toEqual([60_000])
+})
+
+test('a classic queue is declared without the timeout that only a quorum queue takes', async () => {
+  const { rabbit, connect } = await setup()
+  const given = { 'x-consumer-timeout': 60_000, 'x-max-length': 5 }
+  const queues = ['classic', 'quorum'].map((type) => ({ name: type, type, arguments: given }))
+  await (await connect()).declare({ queues })
+  const declared = (name) => named(rabbit, 'QueueDeclare').findLast(({ queue }) => queue === name).arguments
+  expect(declared('classic')).toEqual({ 'x-max-length': 5 })
+  expect(declared('quorum')).toMatchObject(given)
 })
 
 test('no queue is declared that is neither durable nor exclusive, and no prefetch is global', async () => {

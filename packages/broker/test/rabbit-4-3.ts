@@ -51,6 +51,7 @@ export class Rabbit43 {
   readonly #sockets = new Set<Socket>()
   readonly #waiting: Message[] = []
   readonly #consumers: Consumer[] = []
+  readonly #closing = new Set<number>()
   /** All methods that clients have sent, in order. */
   readonly heard: Method[] = []
   /** Messages that were given up on. */
@@ -124,6 +125,8 @@ export class Rabbit43 {
     const id = payload.readUInt32BE(0)
     const { name } = definitions.info(id)
     const fields = definitions.decode(id, payload.subarray(4))
+    if (name === 'ChannelCloseOk') this.#closing.delete(channel)
+    if (this.#closing.has(channel)) return
     this.heard.push({ name, fields })
     const consumer = this.#consumers.find((each) => each.socket === socket && each.channel === channel)
     const isSame = (each: Consumer): boolean => each === consumer
@@ -134,6 +137,11 @@ export class Rabbit43 {
         if (fields['durable'] !== true && fields['exclusive'] !== true) {
           const replyText = 'INTERNAL_ERROR - Feature `transient_nonexcl_queues` is deprecated.'
           return void send('ConnectionClose', { replyCode: 541, replyText, classId: 50, methodId: 10 })
+        }
+        if (refusesTimeout(fields)) {
+          const replyText = `PRECONDITION_FAILED - invalid arg 'x-consumer-timeout' for queue '${String(fields['queue'])}' in vhost '/' of queue type rabbit_classic_queue`
+          this.#closing.add(channel)
+          return void send('ChannelClose', { replyCode: 406, replyText, classId: 50, methodId: 10 })
         }
         if (fields['nowait'] === true) return
         return void send('QueueDeclareOk', { queue: fields['queue'], messageCount: 0, consumerCount: 0 })
@@ -215,6 +223,12 @@ const settlements: Readonly<
   BasicAck: ['done', 'done'],
   BasicNack: ['done', 'returned'],
   BasicReject: ['done', 'failed'],
+}
+
+/** From 4.3.2, only a quorum queue takes this argument. */
+function refusesTimeout(fields: Fields): boolean {
+  const given = fields['arguments'] as Fields
+  return 'x-consumer-timeout' in given && given['x-queue-type'] !== 'quorum'
 }
 
 function tagsOf({ unacked }: Consumer, { deliveryTag, multiple }: Fields): readonly number[] {

@@ -5,6 +5,7 @@ export interface AckFrames {
 }
 
 const nothing: AckFrames = { upTo: null, single: [] }
+const arrivalStepMs = 100
 
 /**
  * Book-keeping of one channel's delivery tags, so that a run of acks costs one frame with `multiple` instead of one
@@ -20,14 +21,25 @@ export class AckLedger {
   #pending: number[] = []
   #delivered = 0
   #done = 0
+  /** The first tag of each stretch of deliveries, and when it arrived. */
+  readonly #arrivals: { readonly tag: number; readonly at: number }[] = []
 
   /** Deliveries that the consumer has neither acked nor given back. */
   get open(): number {
     return this.#delivered - this.#done
   }
 
+  /** When the oldest delivery arrived that is not settled on the broker, by `performance.now`. */
+  get oldestAt(): number | undefined {
+    if (this.#floor >= this.#delivered) return undefined
+    return this.#arrivals.findLast(({ tag }) => tag <= this.#floor + 1)?.at
+  }
+
   deliver(): void {
-    this.#delivered++
+    const [tag, at, arrivals] = [++this.#delivered, performance.now(), this.#arrivals]
+    if (at - (arrivals.at(-1)?.at ?? -Infinity) < arrivalStepMs) return
+    arrivals.push({ tag, at })
+    while ((arrivals[1]?.tag ?? Infinity) <= this.#floor + 1) arrivals.shift()
   }
 
   ack(tag: number): void {

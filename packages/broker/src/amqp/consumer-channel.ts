@@ -35,6 +35,8 @@ const settlingMs = 100
 export class ConsumerChannel {
   /** Says why the broker ended it. It stays null after a lost connection, and after our own closing. */
   endReason: string | null = null
+  /** The age of its oldest delivery when the broker cancelled it. */
+  heldMs = 0
   readonly #channel: Channel
   readonly #options: ConsumerChannelOptions
   readonly #ledger = new AckLedger()
@@ -128,6 +130,7 @@ export class ConsumerChannel {
     if (message === null) {
       this.endReason = 'the queue was deleted, its node is down, or a delivery exceeded consumer_timeout'
       this.#settleAll()
+      this.heldMs = Math.max(0, performance.now() - (this.#ledger.oldestAt ?? Infinity))
       this.#end()
       void closeQuietly(this.#channel)
       return

@@ -22,10 +22,10 @@ export async function declareAll(session: Session, declaration: Declaration): Pr
     await declareInOrder(session, declaration)
   } catch (error) {
     const refused = queues.find(({ name }) => isAppError(error) && error.details['queue'] === name)
-    if (refused === undefined || !needsExplicitType(refused, error)) throw error
-    const explicit = { ...refused, arguments: { ...refused.arguments, 'x-queue-type': 'classic' } }
+    const amended = refused && amendQueue(refused, error)
+    if (amended === undefined) throw error
     // Before RabbitMQ 3.13, an explicit type does not match a queue that was created without one.
-    const rest = /current is none/.test(reasonOf(error)) ? [] : [explicit]
+    const rest = /current is none/.test(reasonOf(error)) ? [] : [amended]
     return declareAll(session, {
       ...declaration,
       queues: queues.flatMap((queue) => (queue === refused ? rest : [queue])),
@@ -52,6 +52,19 @@ async function restartExpiry(channel: Channel, queue: string): Promise<void> {
 const needsExplicitType = (queue: QueueSpec, refusal: unknown): boolean =>
   !('x-queue-type' in queueArguments(queue)) &&
   /'x-queue-type'.*received (the value )?'quorum'|invalid arg .* rabbit_quorum_queue/.test(reasonOf(refusal))
+
+/** Gives the declaration that this server takes in place of a refused one. */
+function amendQueue(queue: QueueSpec, refusal: unknown): QueueSpec | undefined {
+  const { 'x-consumer-timeout': timeoutMs, ...others } = queue.arguments ?? {}
+  // From RabbitMQ 4.3 a classic queue has no timeout, and from 4.3.2 it refuses the argument.
+  if (
+    timeoutMs !== undefined &&
+    /invalid arg 'x-consumer-timeout'.* rabbit_classic_queue/.test(reasonOf(refusal))
+  )
+    return { ...queue, arguments: others }
+  if (!needsExplicitType(queue, refusal)) return undefined
+  return { ...queue, arguments: { ...queue.arguments, 'x-queue-type': 'classic' } }
+}
 
 const reasonOf = (error: unknown): string => messageOf(isAppError(error) ? error.cause : error)
 

@@ -30,6 +30,7 @@ export interface SubscriptionDeps {
 
 /** With a queue that is still missing after it was declared again, the first subscription is given up. */
 const attemptsOnMissingQueue = 2
+const shortestTimeoutMs = 1_000
 
 /**
  * This consumer outlives its channels. It subscribes again after each reconnect, server-side cancel or channel error,
@@ -64,8 +65,8 @@ export class Subscription implements Consumer {
   }
 
   /** The broker is connected: subscribe on this session. */
-  attach(session: Session): void {
-    this.#subscribing = this.#subscribe(session)
+  attach(session: Session, heldMs = 0): void {
+    this.#subscribing = this.#subscribe(session, heldMs)
   }
 
   async cancel(): Promise<void> {
@@ -100,7 +101,7 @@ export class Subscription implements Consumer {
     this.#onRefused(stoppedError())
   }
 
-  async #subscribe(session: Session): Promise<void> {
+  async #subscribe(session: Session, heldMs: number): Promise<void> {
     for (let failures = 0; session.isOpen && !this.#isCancelled;) {
       try {
         const channel = await this.#open(session)
@@ -109,6 +110,8 @@ export class Subscription implements Consumer {
         this.#current = channel
         this.#activate()
         this.#options.onState?.('active')
+        // From RabbitMQ 4.3, a timeout is a cancel without a reason. After any other cancel, the queue is missing.
+        if (failures === 0 && heldMs >= shortestTimeoutMs) this.#reportTimeout(heldMs)
         return
       } catch (error) {
         if (!session.isOpen || this.#isCancelled) return
@@ -170,15 +173,21 @@ export class Subscription implements Consumer {
   }
 
   #reportEnd(reason: string): void {
-    const { queue, onTimeout } = this.#options
     const timeoutMs = readConsumerTimeoutMs(reason)
+    if (timeoutMs !== undefined) return this.#reportTimeout(timeoutMs, reason)
     this.#deps.logger.warn(
-      { queue, reason },
-      timeoutMs === undefined
-        ? 'the broker ended a subscription; its unacknowledged work may run twice'
-        : "a delivery exceeded RabbitMQ's consumer_timeout, so running work may run twice; raise the timeout",
+      { queue: this.#options.queue, reason },
+      'the broker ended a subscription; its unacknowledged work may run twice',
     )
-    if (timeoutMs !== undefined) onTimeout?.(timeoutMs)
+  }
+
+  #reportTimeout(timeoutMs: number, reason?: string): void {
+    const { queue, onTimeout } = this.#options
+    this.#deps.logger.warn(
+      { queue, reason, timeout_ms: Math.round(timeoutMs) },
+      "a delivery exceeded RabbitMQ's consumer_timeout, so running work may run twice; raise the timeout",
+    )
+    onTimeout?.(timeoutMs)
   }
 
   #onEnd(ended: ConsumerChannel, session: Session): void {
@@ -190,7 +199,7 @@ export class Subscription implements Consumer {
       return
     }
     this.#options.onState?.('lost')
-    if (session.isOpen) this.attach(session)
+    if (session.isOpen) this.attach(session, ended.heldMs)
   }
 }
 

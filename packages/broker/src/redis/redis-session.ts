@@ -138,6 +138,8 @@ async function checkServer(link: RedisLink, logger: Logger): Promise<void> {
   if (policy !== 'noeviction')
     logger.warn(
       { policy },
-      'redis may evict queued tasks when it is full; set maxmemory-policy to noeviction',
+      policy.startsWith('volatile')
+        ? 'redis keeps queued tasks when it is full, but may evict results and replies; set maxmemory-policy to noeviction to keep those too'
+        : 'redis may evict queued tasks when it is full; set maxmemory-policy to noeviction',
     )
 }
