@@ -6,6 +6,7 @@ import { createPgStore, type PgStoreOptions, type StoreOperationReport } from '@
 import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
 import type { Store } from '@celeriac/core'
 import type { Queryable } from '../src/database.ts'
+import { watchSnapshots } from '../src/old-snapshot.ts'
 import { reachedLimit } from '../src/operations/open-run-limits.ts'
 import { shortTransaction } from '../src/operations/retention/short-transaction.ts'
 import { drizzle } from 'drizzle-orm/node-postgres'
@@ -45,6 +46,18 @@ test('connections that the server ends while idle are reported and replaced', as
     patience,
   )
   await expect(store.ping()).resolves.toBeUndefined()
+})
+
+test('an old snapshot that only a replication slot shows is reported', async () => {
+  const warn = vi.fn()
+  const check = watchSnapshots({ warn })
+  // A frozen transaction id is older than any other.
+  const slots = `(select active_pid, slot_name, xmin from pg_replication_slots union all select null, 'reports', '2') slots`
+  const withStandby = { call: ({ text }) => database.sql(text.replace('pg_replication_slots', slots)) }
+  for (let minute = 0; minute < 3; minute++) await check(withStandby)
+  expect(warn.mock.calls).toEqual([
+    [{ backend: expect.objectContaining({ slot: 'reports' }) }, expect.stringContaining('on a standby')],
+  ])
 })
 
 test('statements and transactions are read committed, whatever the default of the database', async () => {
