@@ -55,6 +55,8 @@ export class RedisLimitStore implements TaskLineStore {
   #client: RedisClient<Commands> | null = null
   /** The server's `maxmemory-policy`, if it tells. */
   #policy: string | undefined
+  /** Who can read the server's `maxmemory`. Some hosted servers forbid `INFO` in scripts, or leave that field out. */
+  #memoryReader: 'script' | 'client' | 'nobody' = 'script'
 
   constructor(server: RedisServer, keyPrefix = '') {
     this.#server = server
@@ -66,6 +68,7 @@ export class RedisLimitStore implements TaskLineStore {
     const client = await createRedisClient<Commands>(this.#server, { name: 'celeriac-limits', scripts })
     await connectRedis(client)
     this.#policy = await readInfo(client, 'memory', 'maxmemory_policy')
+    this.#memoryReader = await findMemoryReader(client)
     this.#client = client
   }
 
@@ -75,6 +78,10 @@ export class RedisLimitStore implements TaskLineStore {
       throw new AppError(
         'CONFIG_INVALID',
         'the limit store is a Redis Cluster, which is not supported; set limitStore to a single primary, Sentinel or PostgreSQL',
+      )
+    if (this.#policy === undefined || this.#memoryReader === 'nobody')
+      logger.warn(
+        'the limit store does not report its maxmemory and its policy, so waiting calls can fill it; check that its policy is noeviction or volatile-lru, or it can lose leases and durable calls',
       )
     if (this.#policy?.startsWith('allkeys') === true)
       logger.warn(
@@ -131,12 +138,15 @@ export class RedisLimitStore implements TaskLineStore {
 
   exchangeCalls(exchange: LineExchange): Promise<LineAnswer> {
     const rules = JSON.stringify(exchange.rules)
-    return this.#exchanges.run(exchange, (request, messages) => {
-      const probe = this.#policy === undefined && messages.length > 0 ? 'probe' : ''
-      return this.#call((client) =>
-        client.exchangeCalls(...this.#listKeys(), request, rules, probe, ...messages),
-      )
-    })
+    return this.#exchanges.run(exchange, (request, messages) =>
+      this.#call(async (client) => {
+        const needsRoom = this.#memoryReader !== 'script' && messages.length > 0
+        let memory = needsRoom ? 'probe' : ''
+        if (needsRoom && this.#memoryReader === 'client' && exchange.entries.some(({ hasCopy }) => hasCopy))
+          memory = await client.info('memory')
+        return client.exchangeCalls(...this.#listKeys(), request, rules, memory, ...messages)
+      }),
+    )
   }
 
   wakeCalls(prefixes: readonly string[]): Promise<number> {
@@ -177,6 +187,12 @@ export class RedisLimitStore implements TaskLineStore {
       throw toRedisError(error)
     }
   }
+}
+
+async function findMemoryReader(client: RedisClient<Commands>): Promise<'script' | 'client' | 'nobody'> {
+  const inScript = await client.eval("return redis.call('INFO', 'memory')", 0).catch(() => '')
+  if (/^maxmemory:/m.test(String(inScript))) return 'script'
+  return (await readInfo(client, 'memory', 'maxmemory')) === undefined ? 'nobody' : 'client'
 }
 
 /** Hosted servers often forbid `CONFIG`, and some forbid `INFO` too. */

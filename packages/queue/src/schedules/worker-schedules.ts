@@ -138,7 +138,7 @@ export class WorkerSchedules {
         'CONFIG_INVALID',
         `${subject} needs a store that all workers share: set the application's limitStore or backend to a redis:// or postgres:// URL`,
       )
-    await refuseEviction(app.limits.address, subject)
+    await refuseEviction(app.limits.address, subject, logger)
     const opened = await app.limits.openStore(logger)
     await opened.store.start()
     return opened

@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
 import { connectRedis, createRedisClient, parseRedisUrl } from '@celeriac/broker'
 import { createLogger } from '@celeriac/runtime'
 import { Celeriac } from '@celeriac/tasks'
@@ -9,10 +11,28 @@ import { RedisLimitStore } from '../../src/limits/redis-limit-store.ts'
 
 const patience = { timeout: 20_000 }
 
+/** Stands in for a hosted server that answers `INFO` to a client, but not to a script. */
+async function forbidInfoInScripts(port: number): Promise<number> {
+  const proxy = createServer((client) => {
+    const server = connect(port, '127.0.0.1')
+    client.on('data', (data) =>
+      server.write(data.toString('latin1').replaceAll("call('INFO'", "call('NONE'"), 'latin1'),
+    )
+    client.on('close', () => server.destroy())
+    for (const socket of [client, server]) socket.on('error', () => client.destroy())
+    server.pipe(client)
+  })
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void proxy.close())
+  return proxy.address().port
+}
+const withoutScriptInfo = '# scripts cannot call INFO'
+
 /** The limit store has a server of its own, apart from the broker. */
 async function setUp(...settings: string[]) {
   const [server, shared] = [await OwnRedis.start(settings), await useTestRedis()]
-  const url = `redis://127.0.0.1:${server.port}`
+  const port = settings.includes(withoutScriptInfo) ? await forbidInfoInScripts(server.port) : server.port
+  const url = `redis://127.0.0.1:${port}`
   const admin = await createRedisClient(parseRedisUrl(url).server, {})
   await connectRedis(admin)
   const logs: string[] = []
@@ -72,7 +92,7 @@ test.each([[[]], [[withoutInfo]]])('evictions take no lease, turn, hold or recor
   expect((await store.readRecord('record')).value).toBe('kept')
 })
 
-test.each([[[]], [[withoutInfo]]])(
+test.each([[[]], [[withoutInfo]], [[withoutScriptInfo]]])(
   'a full store still takes the calls that can start (%j)',
   async (settings) => {
     const { admin, exchange } = await setUp(...settings)
@@ -108,11 +128,14 @@ test('a backlog that does not fit stays at the broker, and all of it runs', asyn
   expect(logs).toContainEqual(expect.stringContaining('nearly full'))
 })
 
-test('a worker warns of a policy that can evict any key', async () => {
-  const { app, logs } = await setUp('maxmemory-policy allkeys-lru')
+test.each([
+  ['maxmemory-policy allkeys-lru', 'may evict leases'],
+  [withoutInfo, 'does not report'],
+])('a worker warns of a store that may evict any key (%s)', async (setting, warning) => {
+  const { app, logs } = await setUp(setting)
   app.task('job', z.tuple([]), () => null, { concurrency: { max: 1 } })
   await app.worker()
-  expect(logs).toContainEqual(expect.stringContaining('maxmemory-policy'))
+  expect(logs).toContainEqual(expect.stringContaining(warning))
 })
 
 test('a worker with limits refuses a cluster before it takes a call', async () => {

@@ -1,3 +1,4 @@
+import { connectRedis, createRedisClient, parseRedisUrl } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
 import { createTestDatabase, useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
@@ -43,11 +44,24 @@ test('three workers fire each due time once with RabbitMQ and PostgreSQL', async
   await expectEachOnce({ broker: rabbit.url, prefix: rabbit.topology.prefix, limitStore: database.url })
 })
 
-test('a worker refuses an evicting Redis, but starts while its store is unreachable', async () => {
+test('a schedule is kept by a full Redis that evicts only keys with a time to live', async () => {
   const redis = await OwnRedis.start(['maxmemory-policy volatile-lru'])
   onTestFinished(() => redis.kill())
+  const limitStore = `redis://127.0.0.1:${redis.port}`
+  await createApp({ broker: 'memory://', limitStore }).app.worker()
+  const admin = await createRedisClient(parseRedisUrl(limitStore).server, {})
+  await connectRedis(admin)
+  onTestFinished(() => admin.disconnect())
+  await admin.config('SET', 'maxmemory', '1')
+  expect(await admin.info('keyspace')).toContain('expires=0')
+  expect(await admin.keys('*schedule*')).toHaveLength(1)
+})
+
+test('a worker refuses a Redis that evicts any key, but starts while its store is unreachable', async () => {
+  const redis = await OwnRedis.start(['maxmemory-policy allkeys-lru'])
+  onTestFinished(() => redis.kill())
   const { app } = createApp({ broker: 'memory://', limitStore: `redis://127.0.0.1:${redis.port}` })
-  await expect(app.worker()).rejects.toThrow(/schedule of tick.*volatile-lru; set that to noeviction/)
+  await expect(app.worker()).rejects.toThrow(/schedule of tick.*allkeys-lru; set that to noeviction/)
   await redis.kill()
   expect((await app.worker()).isReady).toBe(true)
 })

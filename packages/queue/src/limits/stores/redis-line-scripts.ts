@@ -6,7 +6,7 @@ import { fullProbe, roomSteps } from './redis-room.ts'
 import { startSteps } from './redis-start-steps.ts'
 
 /**
- * The steps of `MemoryExchange` in Lua. ARGV: the exchange as JSON, the text of its rules, `probe` or '', and the
+ * The steps of `MemoryExchange` in Lua. ARGV: the exchange as JSON, the text of its rules, `probe`, `INFO` or '', and the
  * entries' messages. Ranks are text, because cjson writes only 14 digits. A rate's key holds its next turn, and
  * `KEY:turn` its interval and holder.
  * Returns the answer as JSON without the messages, and then the message of each claim. If the messages were left out and
