@@ -13,6 +13,7 @@ import celeriac
 
 # The manual tells users to import these.
 DOCUMENTED = [
+    "celeriac.call_times.install",
     "celeriac.connections.find_connection",
     "celeriac.errbacks.ErrorCallback",
     "celeriac.errbacks.RemoteErrorCallback",

@@ -26,6 +26,7 @@ from celery.app.amqp import AMQP
 from kombu import Producer, pools
 from kombu.pools import ProducerPool
 
+from .call_times import install as send_call_times
 from .shared_tables import SIGNED_HEADERS
 
 HEADER = "celeriac-signature"
@@ -66,6 +67,7 @@ def sign_tasks(app: Celery, key_id: str, secret: str) -> None:
                 self._producer_pool = ProducerPool(connections, limit=self.app.pool.limit, Producer=SigningProducer)
             return self._producer_pool
 
+    send_call_times()
     app.amqp_cls = SigningAMQP
     # Made on first use; an earlier one has no signing producers.
     app.__dict__.pop("amqp", None)

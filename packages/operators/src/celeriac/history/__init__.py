@@ -7,6 +7,7 @@ from typing import Literal
 
 from celery import Celery, signals
 
+from ..call_times import install as send_call_times
 from .calls import CallRecorder, add_nesting_header
 from .policies import Policies
 from .sender import Sender
@@ -41,6 +42,7 @@ def install(
     sender = app.celeriac_history = Sender(app, f"{prefix}celeriac.history")
     app.steps["consumer"].add(create_worker_step(policies, sender))
     signals.before_task_publish.connect(add_nesting_header)
+    send_call_times()
     SensitiveCalls(app, policies).connect()
     if record_calls:
         signals.after_task_publish.connect(CallRecorder(policies, sender).record, weak=False)
