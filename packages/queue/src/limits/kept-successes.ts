@@ -3,7 +3,7 @@
  * failure gets a second record, which keeps its newest success. The key's own record is still deleted after minutes.
  */
 import type { KeyRecords } from './key-records.ts'
-import { madeAtOf, type EndedRun, type KeyState } from './key-state.ts'
+import { madeAtOf, type EndedRun, type KeyState, type Run } from './key-state.ts'
 import type { MergeLimit } from './task-limits.ts'
 
 /** The history keeps failures this long by default, which is longer than the failure list does. */
@@ -42,4 +42,11 @@ export async function keepSuccess(
   await records.update(toKeptLimit(limit), (state, now) => ({
     state: state.keepUntil === undefined ? state : addSuccess(state, { ...run, endedAt: now }),
   }))
+}
+
+/** A replacement's end is never known here, so it counts as a success without a result. Never rejects. */
+export async function keepReplaced(records: KeyRecords, limit: MergeLimit, run: Run): Promise<void> {
+  const outcome = { isSuccess: true, text: 'null', isDropped: true }
+  if (limit.kind === 'debounce')
+    await keepSuccess(records, limit, { ...run, ...outcome }).catch(() => undefined)
 }

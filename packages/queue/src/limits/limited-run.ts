@@ -9,7 +9,7 @@ import { finalFailure } from '../worker/plain/settling/settlement.ts'
 import { GuardedJob } from '../worker/pool/guarded-job.ts'
 import type { Job, JobEnd, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { noteHeader } from './call-note.ts'
-import { keepSuccess, startKeeping } from './kept-successes.ts'
+import { keepReplaced, keepSuccess, startKeeping } from './kept-successes.ts'
 import type { KeyHold } from './key-hold.ts'
 import { encodeOutcome, type KeyRecords } from './key-records.ts'
 import { endRun, expectRetry, type KeyState, type Outcome, type Run } from './key-state.ts'
@@ -148,6 +148,7 @@ export class LimitedRun implements LeaseListener {
       this.#deps.free(task)
       await this.#record(limits.merge, this.position, ended, delayMs)
       if (end.kind === 'replaced') await beginHold(this.#call, this.position, end.signature, this.#deps)
+      if (end.kind === 'replaced') await keepReplaced(this.#deps.records, limits.merge, this.position)
       releaseLater(() => true)
     }
     const call = this.#call

@@ -6,7 +6,7 @@ const dayMs = 86_400_000
 const key = (): string => 'key'
 
 /** A task that takes a second, and fails while its number is in `failing`. */
-async function setUp(options: object, toValue = (n: number): unknown => n) {
+async function setUp(options: object, toValue = (n: number, _context): unknown => n) {
   const setup = await limitedApp()
   const { app, clock, pass, sendUnstamped } = setup
   const [ran, failing, times] = [[] as number[], new Set<number>(), new Map<number, number>()]
@@ -16,7 +16,7 @@ async function setUp(options: object, toValue = (n: number): unknown => n) {
     await setup.work(1_000)
     if (retrying.delete(n)) context.retry({ countdown: 10 })
     if (failing.delete(n)) throw new RangeError(`failed with ${n}`)
-    return toValue(n)
+    return toValue(n, context)
   }
   const task = app.task('job', z.tuple([z.int()]), handler, options)
   let { worker } = await setup.startWorker()
@@ -116,6 +116,14 @@ describe('the retry of a failed debounced call', () => {
     const result = await retry(1)
     expect([await result.status(), await result.result(), ran]).toEqual(['SUCCESS', null, [2]])
     expect(logs.filter(({ msg }) => msg.includes('no longer kept'))).toHaveLength(1)
+  })
+
+  it('does not run after a newer call that has replaced itself', async () => {
+    const { app, ran, call, fail, retry } = await setUp(debounce, (_n, context) => context.replace(next.si()))
+    const next = app.task('next', z.tuple([]), () => null)
+    await fail(1)
+    await call(2)
+    expect([await (await retry(1)).status(), ran]).toEqual(['SUCCESS', [2]])
   })
 
   it('runs if its key has had no failure, because such a key keeps nothing', async () => {
