@@ -9,6 +9,7 @@ import { AppJournal } from '../journal/app-journal.ts'
 import { findConflict } from './declared-limits.ts'
 import { isPostgresUrl, type LimitStoreOptions } from './limit-options.ts'
 import { MemoryLimitStore } from './memory-limit-store.ts'
+import { notePurge } from './purge-marks.ts'
 import { createLimitStore, type StoreAddress } from './store-address.ts'
 import type { OpenedLimitStore } from './store-link.ts'
 import { entryPrefixOf } from './stored-call.ts'
@@ -90,6 +91,10 @@ export class AppLimits {
     return this.#tasks.has(task)
   }
 
+  findUniqueMs(task: string): number {
+    return (this.#tasks.get(task)?.declared.unique?.for ?? 0) * 1_000
+  }
+
   /** @throws what the task's schema or one of its key functions throws */
   resolve(call: TaskCall, heldKey?: string): CallLimits {
     const task = this.#tasks.get(call.task)
@@ -148,8 +153,10 @@ export class AppLimits {
 
   /** Deletes the calls of a queue that wait in the store, and returns their number. */
   purge(queue: string): Promise<number> {
-    const purge = async (store: TaskLineStore): Promise<number> =>
-      (await this.journal.purge(queue)) + (await store.purgeCalls(queue))
+    const purge = async (store: TaskLineStore): Promise<number> => {
+      await notePurge(store, queue)
+      return (await this.journal.purge(queue)) + (await store.purgeCalls(queue))
+    }
     return this.#askStore(purge).catch((error: unknown) => {
       // The store of an application without limited tasks may never have been set up for them.
       if (this.isUsed) throw error

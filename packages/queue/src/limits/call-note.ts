@@ -38,7 +38,11 @@ export type CallNote = z.output<typeof noteSchema> & {
   /** Only in the store: the call holds its key for a retry, which should have come by this time of the worker's clock. */
   readonly awayUntil?: Instant | undefined
   /** Only in the store: it holds its key for its replacement. With `hasResult`, the result backend will show the end. */
-  readonly replaced?: { readonly startedAt: number; readonly hasResult: boolean }
+  readonly replaced?: {
+    readonly startedAt: number
+    readonly hasResult: boolean
+    readonly queues?: readonly string[]
+  }
   /** Only in the store: it waits for a marker to pass through its queue. */
   readonly probe?: { readonly token: string; readonly checks: number } | undefined
 }

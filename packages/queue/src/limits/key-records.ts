@@ -68,7 +68,7 @@ export class KeyRecords {
         key,
         expected: version,
         value: JSON.stringify(state),
-        keepMs: Math.max(keptMs, (state.keepUntil ?? 0) - now),
+        keepMs: Math.max(keptMs, Math.max(state.keepUntil ?? 0, state.owner?.deadline ?? 0) - now),
       }
       if (await this.#link.call((store) => store.swapRecord(swap))) return result
     }

@@ -45,8 +45,10 @@ interface Newest extends Pick<Position, 'arrivedAt' | 'order'> {
 export interface KeyState extends Bursts {
   /** Grows with every write, so that events within one tick of the store's clock keep their order. */
   readonly writtenAt: number
-  /** Only workers of 0.3 set it: the call that runs next, which waits at the broker until its deadline at the latest. */
+  /** Holds the key from outside the store until its deadline: a retried flow, or a call that a worker of 0.3 has put off. */
   readonly owner: { readonly id: string; readonly order: number; readonly deadline: number } | null
+  /** The ids of the tasks of that flow that have arrived and not ended. */
+  readonly resumed?: readonly string[]
   /** The latest run that ended with a result. */
   readonly last: EndedRun | null
   /** The order of the latest debounced call that has started. */

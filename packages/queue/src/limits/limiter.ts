@@ -1,5 +1,5 @@
 import { isRedisUrl } from '@celeriac/broker'
-import { WorkerLostError } from '@celeriac/celery'
+import { WorkerLostError, type TaskCall } from '@celeriac/celery'
 import type { LineClaim, Delivery, Instant } from '@celeriac/core'
 import { ChurnMap, silentLogger, sleep } from '@celeriac/runtime'
 import type { ReplacedCall } from '../canvas/replaced-calls.ts'
@@ -17,6 +17,7 @@ import type { LimiterHost } from './limiter-host.ts'
 import { LineFeed, type Filing } from './line-feed.ts'
 import { markerHeader, QueueMarkers } from './queue-markers.ts'
 import { endHolds, withoutHeldKey } from './replacement-hold.ts'
+import { readResumedHolds, updateResumedHolds, type ResumedEnd } from './resumed-holds.ts'
 import { SafetyCopies } from './safety-copies.ts'
 import { StoreLink } from './store-link.ts'
 import { entryPrefixOf, StoredCall } from './stored-call.ts'
@@ -138,6 +139,9 @@ export class Limiter {
   /** Takes over a task that is due, and returns false if it has no limits. */
   tryAdmit(task: PlainTask): boolean {
     const stored = StoredCall.of(task.deliveries[0])
+    // A hold that is not written only lets a duplicate run.
+    if (stored === undefined && readResumedHolds(task.call).length > 0)
+      this.#host.track(this.updateResumedHolds(task.call, null).catch(() => undefined))
     if (!this.#limits.has(task.name)) {
       if (stored?.claim.line === freeLine && stored.claim.holder === this.#turn?.claim.holder) {
         this.#turn = null
@@ -196,6 +200,10 @@ export class Limiter {
   async endHolds(replaced: ReplacedCall, outcome: Outcome | null): Promise<void> {
     await endHolds(replaced, outcome, this.#deps.link)
     this.poll()
+  }
+
+  updateResumedHolds(call: TaskCall, end: ResumedEnd | null): Promise<void> {
+    return updateResumedHolds(call, end, this.#deps.records, (task) => this.#limits.findUniqueMs(task))
   }
 
   async stopTaking(): Promise<void> {

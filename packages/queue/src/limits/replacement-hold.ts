@@ -20,7 +20,9 @@ import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import { encodeOutcome, type KeyRecords } from './key-records.ts'
 import { endRun, type Outcome, type Run } from './key-state.ts'
 import type { LimitedCall } from './limited-call.ts'
+import { longestHoldMs, wasPurged } from './purge-marks.ts'
 import type { QueueMarkers } from './queue-markers.ts'
+import { readResumedHolds } from './resumed-holds.ts'
 import type { StoreLink } from './store-link.ts'
 import { entryPrefixOf } from './stored-call.ts'
 import type { CallLimits } from './task-limits.ts'
@@ -41,8 +43,6 @@ interface HoldEnd {
   readonly outcome: Outcome | null
 }
 
-/** A replacement that was purged never ends, and must not block its key for ever. */
-const longestHoldMs = 86_400_000
 const checkMs = { shortest: 1_000, longest: 30_000 }
 
 const toRecordKey = (key: string, arrivedAt: number): string => `replaced:${key}:${arrivedAt}`
@@ -50,10 +50,18 @@ const toRecordKey = (key: string, arrivedAt: number): string => `replaced:${key}
 /** A task of a replacement must not wait for the key that is held for it. The key's lease still keeps runs apart. */
 export function withoutHeldKey(limits: CallLimits, { call }: PlainTask): CallLimits {
   const { merge } = limits
-  const isHeld = merge?.kind === 'unique' && readReplacedCalls(call).some(({ holds }) => merge.key in holds)
+  const isHeld =
+    merge?.kind === 'unique' &&
+    (readReplacedCalls(call).some(({ holds }) => merge.key in holds) ||
+      readResumedHolds(call).some(({ key }) => key === merge.key))
   if (!isHeld) return limits
   return { ...limits, merge: null, leases: limits.leases.map((lease) => ({ ...lease, kind: 'concurrency' })) }
 }
+
+const listQueues = (node: Node): readonly string[] => [
+  ...(typeof node.options.queue === 'string' ? [node.options.queue] : []),
+  ...innerNodes(node).flatMap(listQueues),
+]
 
 /** Keeps the call in the store, unless this worker cannot expect to learn of the replacement's end. Never rejects. */
 export async function beginHold(
@@ -70,17 +78,20 @@ export async function beginHold(
       : innerNodes(node).every(isDeclared)
   const fields = { task: task.name, task_id: task.id }
   try {
+    const node = nodeFromDict(replacement)
     // The end of an earlier call with this id would be taken for that of the replacement.
     const hasResult =
       task.storesResult &&
+      node.options.ignore_result !== true &&
       isSharedBackend(app.backend) &&
       (await findResult(task.id, app).catch(() => undefined)) === null
-    if (!hasResult && !isDeclared(nodeFromDict(replacement)))
+    if (!hasResult && !isDeclared(node))
       return logger.warn(
         fields,
         'a unique key is freed before its replacement ends; store the results in Redis or PostgreSQL',
       )
-    call.note = { ...call.note, awayUntil: clock.now(), probe: undefined, replaced: { startedAt, hasResult } }
+    const replaced = { startedAt, hasResult, queues: [...new Set(listQueues(node))] }
+    call.note = { ...call.note, awayUntil: clock.now(), probe: undefined, replaced }
     stored.ending = { outcome: 'returned', place: call.findPlace(0) }
   } catch (err) {
     logger.debug({ ...fields, err }, 'an invalid replacement holds no key')
@@ -104,6 +115,8 @@ export async function reviewHold(call: LimitedCall, deps: HoldDeps): Promise<num
   const meta = value === null && replaced.hasResult ? await findResult(task.id, deps.app) : null
   const end = value === null ? meta && toHoldEnd(meta, now, deps.clock) : (JSON.parse(value) as HoldEnd)
   if (end === null) {
+    if (await deps.link.call((store) => wasPurged(store, replaced.queues ?? [], replaced.startedAt)))
+      return null
     const heldMs = now - replaced.startedAt
     if (heldMs < longestHoldMs)
       return Math.min(checkMs.longest, Math.max(checkMs.shortest, Math.ceil(heldMs / 10)))
