@@ -64,7 +64,7 @@ export async function withParked<T>(
   const turn = await takeParkedTurn(broker, topology)
   try {
     const total = await readDepth(broker, topology)
-    const deliveries = await take(broker, topology.deadLetter, Math.min(total, limit))
+    const deliveries = await takeWaiting(broker, topology.deadLetter, Math.min(total, limit))
     const removed = new Set<Delivery>()
     try {
       const held = deliveries.map((delivery): HeldMessage => {
@@ -143,7 +143,11 @@ export const parkedMessageView = (message: ParkedMessage) => ({
 })
 
 /** Takes what waits now, unacked. The consumer ends with that: what is parked meanwhile is for the next one. */
-async function take(broker: Broker, queue: string, wanted: number): Promise<readonly Delivery[]> {
+export async function takeWaiting(
+  broker: Broker,
+  queue: string,
+  wanted: number,
+): Promise<readonly Delivery[]> {
   const deliveries: Delivery[] = []
   if (wanted === 0) return deliveries
   let timer: NodeJS.Timeout | undefined
