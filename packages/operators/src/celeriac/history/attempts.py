@@ -63,6 +63,10 @@ class AttemptRecorder:
         self._running.discard(attempt)
         name = to_name(attempt.headers.get("task")) or ""
         policy = self._policies.find(name)
+        # A schedule waits for this end, so it is reported even where nothing else is.
+        is_awaited = bool(attempt.headers.get("celeriac_awaited"))
+        if is_awaited and not policy.is_recorded and outcome.state != "waiting":
+            self._sender.add(start_record(attempt.headers, outcome.state))
         if not policy.is_recorded or self._sender.is_paused:
             return
         runtime_ms = outcome.runtime_ms
@@ -71,6 +75,7 @@ class AttemptRecorder:
         is_sampled = (
             outcome.state == "succeeded"
             and is_first_try(attempt.headers)
+            and not is_awaited
             and not attempt.is_shown_running
             and not attempt.message.delivery_info.get("redelivered")
         )
