@@ -21,6 +21,7 @@ const notLasting =
 interface Connections {
   readonly options: CeleriacOptions
   connectBroker(): Promise<Broker>
+  listQueues(): readonly string[]
   readonly clock: Clock
   readonly logger: Logger
   readonly backend: ResultBackend
@@ -132,7 +133,9 @@ export class AppRevocations {
     try {
       const store = await this.#openStore()
       const broker = await this.#connections.connectBroker()
-      if (store !== undefined) await sweepReplacements(store, broker, options.prefix ?? '', this.now())
+      const queues = this.#connections.listQueues()
+      if (store !== undefined)
+        await sweepReplacements(store, broker, options.prefix ?? '', this.now(), queues)
     } catch (err) {
       this.#logger.warn({ err }, 'old replacements were not deleted; a later replacement tries again')
     }

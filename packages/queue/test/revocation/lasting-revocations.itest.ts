@@ -95,12 +95,17 @@ test.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)(
     const { backend } = await app.forWorker()
     const store = backend.openRevocations({ prefix, keepMs: null })
     const isKept = []
-    for (const days of [1, 40, 70]) {
-      await sweepReplacements(store, broker, prefix, Date.now() + days * 86_400_000)
+    const stalled = `${prefix}stalled`
+    await broker.declare({ queues: [{ name: stalled, type: 'classic' }] })
+    onTestFinished(() => broker.deleteQueue(stalled))
+    await note.applyAsync({ args: ['waits'], queue: stalled })
+    for (const days of [1, 40, 70, 71]) {
+      if (days === 71) await broker.purge(stalled)
+      await sweepReplacements(store, broker, prefix, Date.now() + days * 86_400_000, [stalled])
       await backend.removeExpired()
       isKept.push((await store.find('album')) !== null)
     }
-    expect(isKept).toEqual([true, true, false])
+    expect(isKept).toEqual([true, true, true, false])
     expect(await store.find('revoked')).not.toBeNull()
   },
 )
