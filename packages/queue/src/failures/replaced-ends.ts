@@ -14,6 +14,7 @@ import { hasSecrets } from '../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../history/worker-history.ts'
 import { encodeOutcome } from '../limits/key-records.ts'
 import type { Outcome } from '../limits/key-state.ts'
+import { readResumedHolds, type ResumedEnd } from '../limits/resumed-holds.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { describeReplaced, type Settlement, type TaskEnd } from '../worker/plain/settling/settlement.ts'
@@ -22,6 +23,7 @@ import { answersStep } from './answers-step.ts'
 export interface FlowDeps extends WorkerNode {
   readonly history: WorkerHistory
   readonly endHolds: (replaced: ReplacedCall, outcome: Outcome | null) => Promise<void> | undefined
+  readonly endResumedHolds: (call: TaskCall, end: ResumedEnd) => Promise<void> | undefined
 }
 
 const finalOutcomes: ReadonlySet<Settlement['outcome']> = new Set([
@@ -52,16 +54,24 @@ export async function endReplacedCalls(
   end: TaskEnd,
   deps: FlowDeps,
 ): Promise<void> {
-  if (!finalOutcomes.has(outcome) || acknowledgement === 'requeue') return
+  if (acknowledgement === 'requeue') return
   const { id, call } = task
   const hasFailed = outcome === 'failed' || outcome === 'rejected'
+  const isFinal = finalOutcomes.has(outcome)
+  const isPrivate = task.hasPrivateOutcome || hasSecrets(task, deps.history)
+  if ((isFinal || end.kind === 'replaced') && readResumedHolds(call).length > 0) {
+    const value = hasFailed ? failure : end.kind === 'returned' ? end.value : undefined
+    const shared = value === undefined ? null : encodeShared(!hasFailed, value, isPrivate)
+    const resumed = { isBroken: isFinal && outcome !== 'succeeded', outcome: shared }
+    await tellStore(id, () => deps.endResumedHolds(call, resumed), deps)
+  }
+  if (!isFinal) return
   const endedIds = outcome === 'succeeded' ? [id] : [id, ...listTaskIds(call.chain ?? [])]
   // A task holds its key from the moment that it asks for a replacement, which may then be refused.
   const all = end.kind === 'replaced' ? describeReplaced(task) : readReplacedCalls(call)
   // Nothing follows a task that is ignored, so every call that waits for it has ended.
   const ended = all.filter((each) => outcome === 'ignored' || endedIds.includes(each.id))
   if (ended.length === 0) return
-  const isPrivate = task.hasPrivateOutcome || hasSecrets(task, deps.history)
   if (failure)
     return failReplacedCalls(ended, call, { failure, causes: hasFailed ? [id] : null, isPrivate }, deps)
   const shared = end.kind === 'returned' ? encodeShared(true, end.value, isPrivate) : null
@@ -102,13 +112,17 @@ export async function failReplacedCalls(
 }
 
 async function freeKeys(replaced: ReplacedCall, outcome: Outcome | null, deps: FlowDeps): Promise<void> {
-  if (Object.keys(replaced.holds).length === 0) return
+  if (Object.keys(replaced.holds).length > 0)
+    await tellStore(replaced.id, () => deps.endHolds(replaced, outcome), deps)
+}
+
+async function tellStore(id: string, tell: () => Promise<void> | undefined, deps: FlowDeps): Promise<void> {
   try {
-    await deps.patience.call(async () => deps.endHolds(replaced, outcome))
+    await deps.patience.call(async () => tell())
   } catch (err) {
     if (!isAppError(err)) throw err
     deps.logger.warn(
-      { err, task_id: replaced.id },
+      { err, task_id: id },
       "a unique key may be freed late; give this worker the task's limit store",
     )
   }

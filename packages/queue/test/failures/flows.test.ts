@@ -140,6 +140,26 @@ describe.each([
     await pass(1_000)
     expect(countRuns()).toBe(2)
   })
+
+  it.each([
+    ['succeeds', 'SUCCESS'],
+    ['fails again', 'FAILURE'],
+  ])('takes its unique key again until the retry %s', async (_name, state) => {
+    const { sync, broken, ran, pass, retryAll } = await setUp(replacement, unique)
+    const countRuns = () => ran.filter((each) => each === 'sync').length
+    broken.add('a')
+    await sync.delay(0)
+    await pass(4_000)
+    if (state === 'SUCCESS') broken.clear()
+    await retryAll({ task: 'sync' })
+    const duplicate = await sync.delay(0)
+    await pass(4_000)
+    expect([countRuns(), await duplicate.status()]).toEqual([1, state])
+    if (state === 'SUCCESS') expect(await duplicate.result()).toEqual(value)
+    await sync.delay(0)
+    await pass(1_000)
+    expect(countRuns()).toBe(2)
+  })
 })
 
 describe('the unique key of a replaced task', () => {
@@ -173,6 +193,34 @@ describe('the unique key of a replaced task', () => {
     await sync.delay(0)
     await pass(3_000)
     expect([await duplicate.result(), ran]).toEqual([7, ['sync', 'sync']])
+  })
+
+  it('is freed when the queue of its replacement is purged', async () => {
+    const elsewhere = ({ job, page }) => (page === 0 ? job.si('a').set({ queue: 'elsewhere' }) : null)
+    const { app, sync, pass } = await setUp(elsewhere, unique)
+    await sync.delay(0)
+    await pass(1_000)
+    const next = await sync.delay(1)
+    await app.purge(['elsewhere'])
+    await pass(3_000)
+    expect(await next.result()).toBe(1)
+  })
+
+  it('is freed soon if a retry leaves its chord waiting for another failed member', async () => {
+    const { app, sync, broken, pass, skip } = await setUp(
+      (each) => (each.page === 0 ? fanOut(each) : null),
+      unique,
+    )
+    broken.add('a').add('b')
+    await sync.delay(0)
+    await pass(4_000)
+    broken.clear()
+    await (await app.failures({ task: 'job' }).next()).value.retry()
+    await pass(4_000)
+    skip(61_000)
+    const next = await sync.delay(1)
+    await pass(1_000)
+    expect(await next.result()).toBe(1)
   })
 
   it('outlasts the expiry of the call', async () => {

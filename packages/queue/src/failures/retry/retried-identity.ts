@@ -4,6 +4,7 @@ import { retryOfHeader } from '@celeriac/contracts/messages'
 import type { Instant, JsonObject } from '@celeriac/core'
 import { waitedHeader } from '../../durable/journal-records.ts'
 import { readTimes, sentHeader } from '../../limits/call-note.ts'
+import { resumeHolds } from '../../limits/resumed-holds.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { earlierIdsHeader, readEarlierIds, writeEarlierIds } from '../../revocation/call-time.ts'
 import type { PlainTask } from '../../worker/plain/plain-task.ts'
@@ -52,6 +53,7 @@ export function identifyRetry(failed: FailedIdentity, id: string, now: Instant):
   const earlier = readEarlierIds({ id: taskId, headers })?.ids ?? []
   return {
     ...pick(headers, dueHeader, takesFailureHeader),
+    ...resumeHolds({ id: taskId, headers }),
     // Workers of 0.5 go by this time. By the first one, they would answer a unique call with its own failure.
     [sentHeader]: now.toFixed(4),
     [callHeader]: writeIdentity({ time: findTime(failed) ?? now, isDeferred, id }),

@@ -15,6 +15,7 @@ import { ExactNumber, type Instant } from '@celeriac/core'
 import { retryOfHeader } from '@celeriac/contracts/messages'
 import { derivedId } from '@celeriac/runtime'
 import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
+import { resumeHolds } from '../../limits/resumed-holds.ts'
 import { earlierIdsHeader, madeHeader, readEarlierIds, writeEarlierIds } from '../../revocation/call-time.ts'
 
 export const noFollowers: TaskObject = { callbacks: null, errbacks: null, chain: null, chord: null }
@@ -109,6 +110,7 @@ function renewHeaders(headers: TaskObject, oldId: TaskValue | undefined): TaskOb
   const replaced = readReplacedCalls({ headers }).find(({ id }) => id === oldId)
   return {
     ...without(headers, callHeader, madeHeader, flowHeader),
+    ...resumeHolds({ id: typeof oldId === 'string' ? oldId : '', headers }),
     ...(replaced && { [retryOfHeader]: replaced.id }),
   }
 }

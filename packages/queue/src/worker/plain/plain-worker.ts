@@ -86,6 +86,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       declarations: this.options.app.queueDeclarations ?? new Map(),
     }),
     endHolds: (replaced, outcome) => this.limiter?.endHolds(replaced, outcome),
+    endResumedHolds: (call, end) => this.limiter?.updateResumedHolds(call, end),
     park: async (received) => this.#quarantine?.park(received),
     writer: new ResultWriter(this.options.app.backend, this.options.patience),
     onExecuted: (received, durationMs) => {

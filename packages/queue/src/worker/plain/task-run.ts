@@ -1,7 +1,6 @@
 import {
   addToChord,
   exceptionRepr,
-  flowHeader,
   planApply,
   pythonRepr,
   toTaskError,
@@ -14,6 +13,7 @@ import {
 import { maskedValue, messageOf, traceFields } from '@celeriac/core'
 import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from '@celeriac/runtime'
 import { endReplacedCalls } from '../../failures/replaced-ends.ts'
+import { isInFlow } from '../../limits/resumed-holds.ts'
 import { hidePrivateOutcome, isSensitiveCall } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { identifyChild, joinCall } from '../../identity/identify-canvas.ts'
@@ -148,7 +148,7 @@ export class TaskRun implements JobHost {
       try {
         const value = end.kind === 'returned' ? end.value : undefined
         settlement = hidePrivateOutcome(settle(end, received, steps, limitS), value, received, this.#deps)
-        if (flowHeader in received.call.headers) await endReplacedCalls(received, settlement, end, this.#deps)
+        if (isInFlow(received.call)) await endReplacedCalls(received, settlement, end, this.#deps)
         await (end.kind === 'refused' ? steps.tell(settlement.steps) : steps.run(settlement.steps))
       } catch (err) {
         if (err instanceof Abandoned || end.kind === 'refused') throw err
@@ -311,7 +311,7 @@ export class TaskRun implements JobHost {
     received.running = null
     if (received.startedAt !== null) this.#durationMs = this.#deps.clock.now() - received.startedAt
     this.#deps.onExecuted(received, this.#durationMs)
-    if (end.kind !== 'returned' || !received.succeedsSilently || flowHeader in received.call.headers)
+    if (end.kind !== 'returned' || !received.succeedsSilently || isInFlow(received.call))
       return this.settle(end, limits.hard)
     void this.#record(silentSuccess, end)
     this.#finish(silentSuccess, end)
