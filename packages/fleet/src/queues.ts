@@ -153,8 +153,9 @@ export async function purgeQueue({ queue, broker }: PurgeQueueBody, fleet: Fleet
   if (site === undefined || listed?.some((each) => each.queue === queue && each.purgeable) !== true)
     throw new AppError('NOT_FOUND_QUEUE', 'this broker has no such queue; `celeriac queues` shows the names')
   const messages = await (queue === topology.deadLetter ? site.parked.purge() : site.broker.purge(queue))
-  const limited = queue === topology.deadLetter ? 0 : await createHandle(queue, site, fleet).purgeLimited()
-  if (queue !== topology.deadLetter) await reportPurge(site.broker, topology.prefix, [queue])
+  if (queue === topology.deadLetter) return { queue, broker, messages }
+  await reportPurge(site.broker, topology.prefix, [queue], { purged_at_most: messages })
+  const limited = await createHandle(queue, site, fleet).purgeLimited()
   return { queue, broker, messages: messages + (limited ?? 0) }
 }
 

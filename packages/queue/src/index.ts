@@ -152,6 +152,7 @@ export {
   type TaskEvent,
   type WorkerEvent,
 } from './events/celery-event.ts'
+export type { PurgeOptions } from './control/purge-queue.ts'
 export { reportPurge } from './history/report-purge.ts'
 export { ClusterState, hasEnded, isAlive, type SeenTask, type SeenWorker } from './events/cluster-state.ts'
 export type { EventHandlers, EventReceiver, EventReceiverOptions } from './events/event-receiver.ts'

@@ -12,6 +12,8 @@ export function readRecords(delivery: Delivery): DecodedHistory {
     records,
     counts,
     purged = [],
+    purged_delayed: dropsDelayed = false,
+    purged_at_most: left = Infinity,
     invalidRecords,
   } = decodeHistoryBatch(delivery)
   return {
@@ -19,7 +21,7 @@ export function readRecords(delivery: Delivery): DecodedHistory {
     unrecorded: counts.flatMap(({ name, queue, outcome, unrecorded: count }) =>
       outcome === 'succeeded' && count > 0 ? [{ batchId, at, name, queue, worker: worker ?? '', count }] : [],
     ),
-    purges: purged.map((queue) => ({ queue, at })),
+    purges: purged.map((queue) => ({ queue, at, dropsDelayed, left })),
     invalid: invalidRecords,
   }
 }

@@ -205,6 +205,27 @@ test('a purge ends the calls that waited in the queue, also those that are repor
   for (const id of [...spared.map(({ taskId }) => taskId), 'after']) expect(await stateOf(id)).toBe('waiting')
 })
 
+test('a purge that has missed the limit store leaves durable calls, and marks only the newest calls', async () => {
+  await startRecorder()
+  const at = Date.now() - 1_000
+  const report = { source: 'record', attempt: 0, state: 'waiting', queue: 'partly' }
+  const steps = {
+    at,
+    count: 1,
+    items: [{ name: 'nap', kind: 'sleep', state: 'waiting', at, dueAt: at + 3_600_000 }],
+  }
+  await stores.history.recordCalls([
+    { ...report, taskId: 'limited', at },
+    { ...report, taskId: 'delayed-too', at: at + 1, eta: at + 3_600_000 },
+    { ...report, taskId: 'asleep', at: at + 2, worker: 'w1', steps },
+  ])
+  await reportPurge(sender, rabbit.topology.prefix, ['partly'], { purged_at_most: 1, purged_delayed: true })
+  await expectState('delayed-too', 'revoked')
+  expect([await stateOf('limited'), await stateOf('asleep')]).toEqual(['waiting', 'waiting'])
+  await reportPurge(sender, rabbit.topology.prefix, ['partly'])
+  await expectState('asleep', 'revoked')
+})
+
 test('declaring a queue that has a consumer does not deliver its messages', async () => {
   const queue = { name: `${rabbit.topology.prefix}expiring`, type: 'quorum', expiresMs: 600_000 }
   await sender.declare({ queues: [queue] })

@@ -155,6 +155,10 @@ const batchSchema = z.object({
   counts: z.array(countSchema).default([]),
   /** The queues that were purged at `at`. */
   purged: z.array(name).optional(),
+  /** That purge also deleted the delayed calls on RabbitMQ. */
+  purged_delayed: z.boolean().optional(),
+  /** That purge deleted this many messages, and may not have reached the limit store. */
+  purged_at_most: z.int().nonnegative().optional(),
 })
 
 export interface HistoryBatch extends Omit<z.output<typeof batchSchema>, 'records'> {

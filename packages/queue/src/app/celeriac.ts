@@ -3,13 +3,13 @@ import type { z } from 'zod'
 import { exposeBacklog } from '../backlog/app-backlog.ts'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
+import { purgeQueue, type PurgeOptions } from '../control/purge-queue.ts'
 import { QueueHandle } from '../control/queue-handle.ts'
 import type { DurableContext } from '../durable/durable-context.ts'
 import { emitEvent } from '../durable/events.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import type { FailedCall, FailureFilter } from '../failures/failed-call.ts'
 import { addRetries, findRetryResult } from '../failures/retry/retry-marks.ts'
-import { reportPurge } from '../history/report-purge.ts'
 import { AppLimits } from '../limits/app-limits.ts'
 import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/app/task-context.ts'
 import type { TaskApp } from '../worker/plain/app/task-app.ts'
@@ -218,15 +218,18 @@ export class Celeriac {
 
   /**
    * Drops the messages that wait in queues (default: the default queue) and returns their number. That includes calls
-   * that wait for a limit, and on Redis delayed calls. On RabbitMQ those remain.
+   * that wait for a limit, and on Redis delayed calls. On RabbitMQ those need the option `delayed`.
    */
-  async purge(queues: readonly string[] = [this.#connections.defaultQueue]): Promise<number> {
+  async purge(
+    queues: readonly string[] = [this.#connections.defaultQueue],
+    options: PurgeOptions = {},
+  ): Promise<number> {
     const broker = await this.#connections.connectBroker()
-    const counts = await Promise.all(
-      queues.map(async (queue) => (await broker.purge(queue)) + (await this.#limits.purge(queue))),
-    )
-    await reportPurge(broker, this.#options.prefix ?? '', queues)
-    return counts.reduce((sum, count) => sum + count, 0)
+    const deps = { broker, prefix: this.#options.prefix ?? '', limits: this.#limits }
+    let total = 0
+    // One at a time, because each holds the delayed calls of the others while it reads them.
+    for (const queue of queues) total += await purgeQueue(queue, options, deps)
+    return total
   }
 
   /** Measures the backlog of queues (default: all that the application names), in Prometheus's text format. It needs no worker. */

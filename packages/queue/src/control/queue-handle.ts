@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { AppError, type Broker } from '@celeriac/core'
 import { z } from 'zod'
 import { declareMissing } from '../declare-missing.ts'
+import { reportPurge } from '../history/report-purge.ts'
 import type { ControlClient } from './control-client.ts'
 
 /** The calls of one queue. A count that nobody can give is null. */
@@ -112,13 +113,16 @@ export class QueueHandle {
 
   /** Has the workers delete the calls that wait in their limit store, and returns the number, or null if none answers. @internal */
   async purgeLimited(): Promise<number | null> {
+    const at = Date.now()
     const counts = (await this.#ask('purge_limited', purgedSchema)).map(({ purged }) => purged)
     if (counts.includes(null))
       throw new AppError(
         'STORE_UNAVAILABLE',
         'a worker cannot reach its limit store, so limited calls may remain; purge again when it is back',
       )
-    return counts.length === 0 ? null : sum(counts.map((each) => each ?? 0))
+    if (counts.length === 0) return null
+    await reportPurge(await this.#deps.broker(), this.#deps.prefix, [this.name], { at })
+    return sum(counts.map((each) => each ?? 0))
   }
 
   async #ask<Answer>(method: string, schema: z.ZodType<Answer>): Promise<Answer[]> {

@@ -7,6 +7,18 @@ import { deployments, notingApp, openServers } from './deployments.ts'
 
 const timeout = 30
 
+async function deleteQueue({ broker: url, prefix }, queue: string): Promise<void> {
+  const broker = createBroker({
+    url,
+    topology: buildTopology({ prefix }),
+    name: 'tidy',
+    logger: silentLogger(),
+  })
+  await broker.start()
+  await broker.deleteQueue(queue)
+  await broker.stop()
+}
+
 test.each(deployments)('on %s, calls are revoked and replaced while no worker runs', async (kind) => {
   const { app, note, ran } = notingApp(await openServers(kind))
   const revoked = await note.delay('revoked')
@@ -38,6 +50,22 @@ test.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)(
     expect(ran).toEqual(['new'])
   },
 )
+
+test('on RabbitMQ, a purge can delete the delayed calls of its queue, and those of others still run', async () => {
+  const options = await openServers('RabbitMQ with Redis')
+  const { app, note, ran } = notingApp(options)
+  const queue = `${options.prefix}purged`
+  onTestFinished(() => deleteQueue(options, queue))
+  const kept = await note.applyAsync({ args: ['kept'], countdown: 2 })
+  for (const countdown of [2, 3_600]) await note.applyAsync({ args: ['purged'], queue, countdown })
+  expect([await app.purge([queue], { delayed: true }), await app.purge([queue], { delayed: true })]).toEqual([
+    2, 0,
+  ])
+  await app.applyMany(Array.from({ length: 500 }, () => note.si('purged').set({ queue, countdown: 3_600 })))
+  expect(await app.purge([`${options.prefix}unused`, queue], { delayed: true })).toBe(500)
+  await app.worker()
+  expect([await kept.get({ timeout }), ran]).toEqual(['kept', ['kept']])
+})
 
 test('a worker that was disconnected during a revocation does not run the call', async () => {
   const servers = await openServers('RabbitMQ with Redis')

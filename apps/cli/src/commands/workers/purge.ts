@@ -9,6 +9,7 @@ import { withTaskApp } from '../../tasks/task-app.ts'
 
 interface PurgeFlags {
   readonly force?: boolean
+  readonly delayed?: boolean
   readonly json?: boolean
 }
 
@@ -20,31 +21,39 @@ const columns: readonly Column<{ queue: string; messages: number }>[] = [
 export const purgeCommand: AddCommands = (program, { io }) => {
   defineCommand(program, 'purge', { group: 'Tasks', json: 'purged' })
     .description(
-      'delete the messages waiting in queues; messages already delivered to workers, and delayed calls on RabbitMQ, are not affected',
+      'delete the messages waiting in queues; messages already delivered to workers are not affected',
     )
     .examples('celeriac purge celery --force')
     .settings(taskClientConfigSchema)
     .argument('<queues...>', 'queue names, including the prefix')
     .option('-f, --force', 'confirm the deletion, which cannot be undone')
+    .option(
+      '--delayed',
+      'on RabbitMQ, also delete delayed and rate-limited calls; this reads the delayed calls of all queues',
+    )
     .action(async (queues: readonly string[], flags: PurgeFlags) => {
       if (flags.force !== true)
         throw usageFault(
           `this permanently deletes the messages in ${queues.join(', ')}; pass --force to confirm`,
         )
       let hasWorkers = true
-      const purged = await withTaskApp({ ...flags }, (app) =>
-        Promise.all(
-          [...new Set(queues)].map(async (queue) => {
-            const [messages, limited] = [await app.purge([queue]), await app.queue(queue).purgeLimited()]
-            hasWorkers &&= limited !== null
-            return { queue, messages: messages + (limited ?? 0) }
-          }),
-        ),
-      )
+      const delayed = flags.delayed === true
+      const purged = await withTaskApp({ ...flags }, async (app) => {
+        const rows: { queue: string; messages: number }[] = []
+        for (const queue of new Set(queues)) {
+          const messages = await app.purge([queue], { delayed })
+          const limited = await app.queue(queue).purgeLimited()
+          hasWorkers &&= limited !== null
+          rows.push({ queue, messages: messages + (limited ?? 0) })
+        }
+        return rows
+      })
       printResult(io, flags, { queues: purged }, () => renderTable(columns, purged, io))
       const url = requireBrokerUrl(await readSettings(taskClientConfigSchema, { ...flags }))
-      if (flags.json !== true && !isRedisUrl(url))
-        io.err('delayed and rate-limited calls remain in RabbitMQ and will run; revoke them to prevent that')
+      if (flags.json !== true && !delayed && !isRedisUrl(url))
+        io.err(
+          'delayed and rate-limited calls remain in RabbitMQ and will run; revoke them to prevent that, or pass --delayed',
+        )
       if (flags.json !== true && !hasWorkers)
         io.err(
           "no worker answered, so calls that wait in the application's limit store may remain; call app.purge() to delete those",
