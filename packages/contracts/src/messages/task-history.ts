@@ -13,6 +13,9 @@ export const sendsHistoryHeader = 'celeriac_history'
 /** Header of a call that a user has retried, with the old call's id. Its success is never sampled out. */
 export const retryOfHeader = 'celeriac_retry_of'
 
+/** Marks a call whose end a schedule waits for. Workers report that end even if they record nothing else. */
+export const awaitedHeader = 'celeriac_awaited'
+
 /** The states that end an attempt. After `retried` and `replaced`, the call goes on under the same id. */
 export const historyOutcomes = [
   'succeeded',

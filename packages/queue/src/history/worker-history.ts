@@ -1,5 +1,10 @@
 import { callKeyOf, exceptionOf, type MessageCodec, type TaskMeta, type TaskValue } from '@celeriac/celery'
-import { retryOfHeader, type HistoryRecord, type HistoryState } from '@celeriac/contracts/messages'
+import {
+  awaitedHeader,
+  retryOfHeader,
+  type HistoryRecord,
+  type HistoryState,
+} from '@celeriac/contracts/messages'
 import type { AppError, CallError, Clock, Delivery } from '@celeriac/core'
 import { errorTypeOf } from '@celeriac/runtime'
 import { waitedHeader, type JournalState } from '../durable/journal-records.ts'
@@ -9,7 +14,7 @@ import { describeForRetry } from '../failures/retry/retried-identity.ts'
 import { unknownTaskLabel } from '../worker/plain/metrics.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { Settlement, TaskEnd } from '../worker/plain/settling/settlement.ts'
-import { toInstant } from './attempt-record.ts'
+import { attemptRecord, toInstant } from './attempt-record.ts'
 import { HistoryPolicies, type HistorySettings, type KnownTasks } from './history-options.ts'
 import { afterUnref, HistorySender, type HistorySenderOptions } from './history-sender.ts'
 import { selectSteps } from './recorded-steps.ts'
@@ -105,6 +110,9 @@ export class WorkerHistory {
     const runtimeMs = Math.max(0, durationMs)
     const { outcome, failure } = settlement
     const { isRecorded, isDeclared } = this.policies.of(task.name)
+    if (!isRecorded && awaitedHeader in task.call.headers && settlement.acknowledgement !== 'requeue')
+      if (outcome !== 'returned' && outcome !== 'waiting' && this.#sender.takesRecords)
+        this.#sender.add(() => attemptRecord(task.call, outcome, this.#clock.now()))
     if (!isRecorded && !this.policies.undeclared.isRecorded) return undefined
     const isWanted = isRecorded && this.#sender.takesRecords
     if (settlement.acknowledgement === 'requeue' || outcome === 'returned' || outcome === 'waiting') {
@@ -205,7 +213,7 @@ export class WorkerHistory {
     const { call, startedAt } = task
     if (call.retries > 0 || call.replacedTaskNesting > 0 || task.returns > 0) return true
     if (call.headers[retryOfHeader] !== undefined || this.#running.has(task)) return true
-    if (call.headers[waitedHeader] !== undefined) return true
+    if (call.headers[waitedHeader] !== undefined || awaitedHeader in call.headers) return true
     return this.#isSampled(task, 'succeeded', startedAt === null ? this.#clock.now() : startedAt + runtimeMs)
   }
 

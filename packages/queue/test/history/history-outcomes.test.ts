@@ -128,6 +128,19 @@ test('sends and successes are sampled per second and task name, and counted exac
   }
 })
 
+test.each([[{ sample: 0 }], [false]])(
+  'the end that a schedule waits for is reported with history: %j',
+  async (history) => {
+    const { app, startWorker, until } = await recordedApp({ history })
+    const task = app.task('nightly', z.tuple([z.string()]), ([text]) => text)
+    const worker = await startWorker()
+    const call = await task.applyAsync({ args: ['hunter2'], headers: { celeriac_awaited: true } })
+    await call.get()
+    await worker.stop()
+    expect(JSON.stringify(await until(call, 'succeeded')).includes('hunter2')).toBe(history !== false)
+  },
+)
+
 test('a long task is shown as running, and its success is then never sampled out', async () => {
   const { app, clock, startWorker, until } = await recordedApp({ history: { sample: 1 } })
   const [started, done] = [gate(), gate()]

@@ -1,5 +1,6 @@
 import { declareMissingQueues } from '@celeriac/broker'
 import { callHeader, encodeTaskCall, newCall, writeIdentity, type MessageCodec } from '@celeriac/celery'
+import { awaitedHeader } from '@celeriac/contracts/messages'
 import {
   decodeExact,
   isAppError,
@@ -105,7 +106,10 @@ function messageOf(
     timelimit: [task.timeLimitS, task.softTimeLimitS] as const,
     origin: name,
     // The time is that of the transaction which fired the schedule.
-    headers: { [callHeader]: writeIdentity({ time: createdAt, isDeferred: true, id }) },
+    headers: {
+      [callHeader]: writeIdentity({ time: createdAt, isDeferred: true, id }),
+      [awaitedHeader]: true,
+    },
     ignoreResult: task.ignoreResult,
     priority: task.priority,
   }
