@@ -36,7 +36,7 @@ test("a call keeps its latest steps by the journal's clock, and its waits displa
   })
 })
 
-test('neither sampling nor retention deletes a durable call while it waits', async () => {
+test('neither sampling nor retention deletes a durable or revoked call while it waits', async () => {
   const waiting = { steps: steps(1, 'waiting') }
   await history.recordCalls([
     record('waits', 'waiting', 2, waiting),
@@ -51,6 +51,9 @@ test('neither sampling nor retention deletes a durable call while it waits', asy
   expect(await history.resolveWaitingCalls({ quietMs: 0, limit: 9 })).toBe(0)
   const limits = { succeededBefore: null, othersBefore: null }
   expect(await history.findCallExpiry({ ...limits, maxCalls: 3 })).toEqual(limits)
+  await history.deleteExpiredCalls({ ...limits, othersBefore: Date.now() + 60_000, from: 0, limit: 9 })
+  expect(await ids()).toEqual(['revoked', 'waits', 'retries'])
+  await history.recordCalls([record('revoked', 'revoked', 3)])
   await history.deleteExpiredCalls({ ...limits, othersBefore: Date.now() + 60_000, from: 0, limit: 9 })
   expect(await ids()).toEqual(['waits', 'retries'])
 })

@@ -8,10 +8,13 @@ const changedAtMs = sql.raw(epochMsText('changed_at'))
 
 /**
  * A durable call keeps its record while it waits. A week after it was due, the report of its end counts as lost.
- * The subquery reads the table only for waiting calls, so that the search index alone answers for all others.
+ * A revoked call keeps it until a worker reports the end, because the record is the revocation. An id alone may be no call.
+ * The subquery reads the table only for these states, so that the search index alone answers for all others.
  */
-const mayExpire = sql`(state not in ('waiting', 'retrying') or (
-  select own.waits_until > now() - interval '7 days' from task_calls own where own.task_id = task_calls.task_id
+const mayExpire = sql`(state not in ('waiting', 'retrying', 'revoked') or (
+  select case when own.state = 'revoked' then own.revoked_at is not null and not own.has_ended and own.name is not null
+    else own.waits_until > now() - interval '7 days' end
+  from task_calls own where own.task_id = task_calls.task_id
 ) is not true)`
 
 function isExpired({ succeededBefore, othersBefore }: CallExpiry): SQL {
