@@ -760,6 +760,11 @@ pages:
           - packages/queue/test/limits/unique-and-debounce.test.ts > goes by the time of the call, not by the order of arrival
           - packages/queue/test/limits/unique-and-debounce.test.ts > runs an earlier call when the last one is revoked
           - packages/queue/test/limits/unique-and-debounce.test.ts > lets a new call supersede a retry
+      - says: [Replacements of unique calls |]
+        tests:
+          - packages/queue/test/failures/flows.test.ts > is freed when the queue of its replacement is purged
+          - packages/queue/test/failures/flows.test.ts > takes its unique key again until the retry %s
+          - packages/queue/test/failures/flows.test.ts > is freed soon if a retry leaves its chord waiting for another failed member
       - says: [Debounce behind a backlog |]
         tests:
           - packages/queue/test/limits/backlog.test.ts > debounced calls form bursts by the times at which they were made
