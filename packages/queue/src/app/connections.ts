@@ -103,7 +103,7 @@ export class Connections {
       ...(typeof broker === 'string' ? { broker: { url: broker, prefix } } : {}),
       ...(this.outbox === null ? {} : { outbox: this.outbox }),
       ...(await this.encoding.get()),
-      ...(waitForNewerWorker ? { waitForNewerWorkerMs: waitForNewerWorker * 1_000 } : {}),
+      ...(waitForNewerWorker === undefined ? {} : { waitForNewerWorkerMs: waitForNewerWorker * 1_000 }),
       backend: this.backend,
       revocations: {
         scope: revocationScope(this.options),

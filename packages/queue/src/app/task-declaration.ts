@@ -1,8 +1,23 @@
 import type { z } from 'zod'
-import { decodeJson, encodeJson, TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
+import {
+  decodeJson,
+  encodeJson,
+  TaskError,
+  type TaskCall,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
+import { digest } from '../durable/journal-records.ts'
+import { CallInput, digestShape } from '../durable/kept-input.ts'
+import type { KeptInput } from '../durable/step-protocol.ts'
 import { withSteps } from '../durable/with-steps.ts'
 import type { TaskLimitOptions } from '../limits/limit-options.ts'
-import type { RegisteredTask, TaskOptions } from '../worker/plain/app/registered-task.ts'
+import {
+  toErrorTest,
+  type ErrorFilter,
+  type RegisteredTask,
+  type TaskOptions,
+} from '../worker/plain/app/registered-task.ts'
 import type { TaskContext } from '../worker/plain/app/task-context.ts'
 import type { MiddlewareStack } from './middleware.ts'
 import {
@@ -15,13 +30,11 @@ import {
 } from './parameters.ts'
 import { parseWireValues } from './wire-values.ts'
 
-type ErrorClass = abstract new (...args: never[]) => Error
-
 /** How a task is run, and how it is called unless the call says otherwise. Times are seconds. */
 export interface TaskDeclarationOptions<Args = never>
   extends Omit<TaskOptions, 'retryFor'>, TaskLimitOptions<Args> {
   /** Errors that are retried without being asked to: their classes, or a test. @default none */
-  readonly retryFor?: readonly ErrorClass[] | ((error: unknown) => boolean)
+  readonly retryFor?: ErrorFilter
   readonly queue?: string
   readonly priority?: number
   /** `json`, `msgpack` or `yaml`. @default the application's */
@@ -33,6 +46,15 @@ export interface TaskDeclarationOptions<Args = never>
   readonly typing?: boolean
   /** An errback that is called with `(request, exception, traceback)` where the task failed. @default false */
   readonly takesFailure?: boolean
+  /**
+   * Runs in the worker when a call has failed for good: at least once, and twice only after a crash. It has 60 seconds. If
+   * the arguments were invalid, reading an invalid one throws.
+   */
+  readonly onFailure?: (
+    args: Args,
+    error: TaskError,
+    context: Pick<TaskContext, 'request' | 'signal' | 'logger'>,
+  ) => unknown
 }
 
 /** `args` are those that the schema gave: a list for a tuple, an object for an object. */
@@ -61,10 +83,14 @@ export class TaskDeclaration<
   readonly options: TaskOptions
   readonly declared: TaskDeclarationOptions
   readonly takesFailure: boolean
+  /** @internal */
+  readonly onFailure: RegisteredTask['onFailure']
   readonly #schema: Schema
   readonly #parameters: Parameters
   readonly #middleware: MiddlewareStack | null
   readonly #handler: TaskHandler<Schema, Result>
+  readonly #durable: ReturnType<typeof withSteps<Result>> | null
+  #limitsFingerprint: string | undefined
 
   constructor(
     name: string,
@@ -73,14 +99,18 @@ export class TaskDeclaration<
     declared: TaskDeclarationOptions,
     middleware: MiddlewareStack | null = null,
   ) {
-    const { retryFor, ...options } = declared
+    const { retryFor, onFailure, ...options } = declared
     this.name = name
     this.declared = declared
-    this.options = retryFor === undefined ? options : { ...options, retryFor: testOf(retryFor) }
+    this.options = retryFor === undefined ? options : { ...options, retryFor: toErrorTest(retryFor) }
     this.takesFailure = declared.takesFailure ?? false
+    this.onFailure =
+      onFailure &&
+      ((call, kept, error, context) => onFailure(this.#readFailed(call, kept) as never, error, context))
     this.#schema = schema
     this.#parameters = parametersOf(checkedSchema(name, schema))
-    this.#handler = declared.durable === true ? withSteps(handler, this, middleware) : handler
+    this.#handler = handler
+    this.#durable = declared.durable === true ? withSteps(handler, this, middleware) : null
     this.#middleware = middleware
   }
 
@@ -99,8 +129,24 @@ export class TaskDeclaration<
     return bindArguments(this.name, this.#parameters, args, kwargs)
   }
 
-  /** The arguments as the handler gets them. @throws TypeError, ArgumentsError */
-  read(args: readonly TaskValue[], kwargs: TaskObject): z.output<Schema> {
+  /** @internal */
+  fingerprint(part?: 'limits'): string {
+    if (part === undefined) return digest(String(this.#handler), digestShape(this.#schema))
+    const { unique, concurrency, rate } = this.declared
+    return (this.#limitsFingerprint ??= digest(
+      JSON.stringify([unique, concurrency, rate], (_, value: unknown) =>
+        typeof value === 'function' ? String(value) : value,
+      ),
+    ))
+  }
+
+  /**
+   * The arguments as the handler gets them. With `isAccepted`, unknown fields are dropped and no refinement fails.
+   * @throws TypeError, ArgumentsError
+   */
+  read(args: readonly TaskValue[], kwargs: TaskObject, isAccepted = false): z.output<Schema> {
+    const restored = isAccepted ? new CallInput(this.#schema, this.#parameters, args, kwargs).restore() : null
+    if (restored?.problems.length === 0) return restored.value as z.output<Schema>
     const parsed = parseWireValues(this.#schema, this.check(args, kwargs))
     if (parsed.success) return parsed.data as z.output<Schema>
     const { named } = this.#parameters
@@ -141,12 +187,41 @@ export class TaskDeclaration<
   }
 
   run(args: readonly TaskValue[], kwargs: TaskObject, context: TaskContext): Result | Promise<Result> {
-    if (this.#middleware?.wrapsRuns !== true) return this.#handler(this.read(args, kwargs), context)
+    if (this.#middleware?.wrapsRuns !== true) return this.#runHandler(args, kwargs, context)
     // The arguments are read inside, so that middleware also sees their errors.
-    const run = (wrapped: TaskContext): unknown => this.#handler(this.read(args, kwargs), wrapped)
+    const run = (wrapped: TaskContext): unknown => this.#runHandler(args, kwargs, wrapped)
     return this.#middleware.run({ task: this.name, args, kwargs, context }, run) as Promise<Result>
   }
-}
 
-const testOf = (retryFor: NonNullable<TaskDeclarationOptions['retryFor']>): ((error: unknown) => boolean) =>
-  typeof retryFor === 'function' ? retryFor : (error) => retryFor.some((each) => error instanceof each)
+  /** The valid fields of an invalid call may name the record to mark as failed. The others must not pass for their types. */
+  #readFailed({ args, kwargs }: TaskCall, given: KeptInput | undefined): object {
+    const input = new CallInput(this.#schema, this.#parameters, args, kwargs)
+    const kept = given?.digest === input.digest ? given : undefined
+    if (kept === undefined && this.accepts(args, kwargs)) return this.read(args, kwargs)
+    const { value, problems } = input.restore(kept, kept === undefined)
+    for (const problem of problems)
+      Object.defineProperty(value, problem.path, {
+        get: () => {
+          throw new ArgumentsError(this.name, [problem])
+        },
+      })
+    return value
+  }
+
+  #runHandler(
+    args: readonly TaskValue[],
+    kwargs: TaskObject,
+    context: TaskContext,
+  ): Result | Promise<Result> {
+    if (this.#durable === null) return this.#handler(this.read(args, kwargs), context)
+    const input = new CallInput(this.#schema, this.#parameters, args, kwargs)
+    return this.#durable(
+      {
+        input,
+        parse: () => this.read(args, kwargs),
+        explain: (problems) => new ArgumentsError(this.name, problems),
+      },
+      context,
+    )
+  }
+}

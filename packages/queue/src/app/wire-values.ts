@@ -3,7 +3,7 @@
  * Decimal and dates as objects. Where a schema rejects such a value, it gets the same value in the type that it expects.
  * Python has no `undefined`, so a `None` that the schema rejects counts as absent.
  */
-import { isTaggedValue } from '@celeriac/celery'
+import { isTaggedValue, without, type TaskObject } from '@celeriac/celery'
 import type { z } from 'zod'
 
 type Path = readonly PropertyKey[]
@@ -13,12 +13,22 @@ type Conversion = readonly [path: Path, value: unknown]
 /** A conversion can uncover the next one, for example in a pipe or a union. */
 const mostRounds = 4
 
+/** These options are for arguments that an earlier schema has accepted. */
+interface Leniency {
+  readonly dropsUnknownKeys?: boolean
+  readonly skipChecks?: boolean
+}
+
 /** Like `schema.safeParse`. Values that fit as they are cost nothing extra, and the input is not changed. */
-export function parseWireValues(schema: z.ZodType, input: unknown): z.ZodSafeParseResult<unknown> {
-  const parsed = parseConverted(schema, input, false)
+export function parseWireValues(
+  schema: z.ZodType,
+  input: unknown,
+  leniency?: Leniency,
+): z.ZodSafeParseResult<unknown> {
+  const parsed = parseConverted(schema, input, false, leniency)
   if (parsed.success) return parsed
   // If that does not help, the first error is the better one: it names the null that was sent.
-  const withoutNulls = parseConverted(schema, input, true)
+  const withoutNulls = parseConverted(schema, input, true, leniency)
   return withoutNulls.success ? withoutNulls : parsed
 }
 
@@ -26,12 +36,13 @@ function parseConverted(
   schema: z.ZodType,
   input: unknown,
   dropsNulls: boolean,
+  leniency?: Leniency,
 ): z.ZodSafeParseResult<unknown> {
   let value = input
   for (let round = 0; ; round++) {
-    const parsed = schema.safeParse(value)
+    const parsed = schema.safeParse(value, leniency as object | undefined)
     if (parsed.success || round === mostRounds) return parsed
-    const conversions = findConversions(parsed.error.issues, value, [], dropsNulls)
+    const conversions = findConversions(parsed.error.issues, value, [], dropsNulls, leniency)
     if (conversions.length === 0) return parsed
     value = applyConversions(value, conversions)
   }
@@ -42,15 +53,18 @@ function findConversions(
   root: unknown,
   base: Path,
   dropsNulls: boolean,
+  leniency?: Leniency,
 ): Conversion[] {
   return issues.flatMap((issue): Conversion[] => {
     const path = [...base, ...issue.path]
     const value = path.reduce((parent, key) => (parent as Container | null | undefined)?.[key], root)
     if (value === null && dropsNulls) return [[path, undefined]]
+    if (issue.code === 'unrecognized_keys' && leniency?.dropsUnknownKeys === true)
+      return [[path, without(value as TaskObject, ...issue.keys)]]
     if (issue.code === 'invalid_union')
       return (
         issue.errors
-          .map((branch) => findConversions(branch, root, path, dropsNulls))
+          .map((branch) => findConversions(branch, root, path, dropsNulls, leniency))
           .find((found) => found.length > 0) ?? []
       )
     const converted = convert(value, issue)

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { decodeJson, readIdentity } from '@celeriac/celery'
+import { decodeJson, readIdentity, type TaskFailure } from '@celeriac/celery'
 import { retryOfHeader } from '@celeriac/contracts/messages'
 import {
   AppError,
@@ -21,26 +21,32 @@ import {
   journalKeyOf,
   journalPrefixOf,
   keptMs,
-  waitedHeader,
 } from './journal-records.ts'
-import type { JournalRecord, StepState } from './journal-records.ts'
+import type { JournalNotes, JournalRecord, StepState } from './journal-records.ts'
 import { readLatestJournal } from './latest-journal.ts'
-import { journalFull, journalLimits, StepError, type StepKind, type StepOutcome } from './step-protocol.ts'
+import { hasWaited } from './left-calls.ts'
+import { journalFull, journalLimits, StepError } from './step-protocol.ts'
+import type { KeptInput, StepKind, StepOutcome } from './step-protocol.ts'
 
 /** Another run has opened the journal. */
 export class TakenOver extends Error {}
 
-const sizeOf = ({ value }: Pick<JournalEntry, 'value'>): number => Buffer.byteLength(value)
+/** The input does not count, because the size of its message bounds it. */
+const sizeOf = ({ name, value }: Omit<JournalEntry, 'at'>): number =>
+  name === 'call' || name.startsWith('input:') ? 0 : Buffer.byteLength(value)
 
 /** One run's hold on the journal of its call. The run that has opened it last is the only one that can write. */
 export class CallJournal {
   readonly key: string
   readonly run = randomUUID()
   state = new JournalState()
+  /** The version of this worker's code, once the journal is open. */
+  version = 0
   readonly #task: PlainTask
   readonly #deps: DurableDeps
   readonly #display: CallDisplay
   #bytes = 0
+  #notes = 0
 
   /** Make it before the handler runs, which may change the arguments. */
   constructor(task: PlainTask, deps: DurableDeps) {
@@ -67,17 +73,26 @@ export class CallJournal {
   }
 
   /** Takes the journal for a handler. @throws StepError, TakenOver, and what the store throws */
-  async open(): Promise<void> {
-    const { call, returns } = this.#task
-    const head: JournalRecord = { type: 'call', task: call.task, seed: this.run }
-    const hasWaited = call.headers[waitedHeader] === this.key
-    await this.take(hasWaited ? [] : [...(await this.#readResumed()), head])
+  async open(input?: KeptInput): Promise<void> {
+    const { call, returns, task } = this.#task
+    // A call that is refused has no code here.
+    const version =
+      task.options.durable === true ? { version: (this.version = await this.#deps.versions.find(task)) } : {}
+    const head: JournalRecord = {
+      type: 'call',
+      task: call.task,
+      seed: this.run,
+      ...version,
+      ...(input && { input }),
+    }
+    const isWoken = hasWaited(call)
+    await this.take(isWoken ? [] : [...(await this.#readResumed()), head])
     if (this.state.journalId === '')
       throw new StepError(
         'the journal of this call is lost; check that the limit store keeps its data, and call the task again',
       )
     // A caller that sends no identity can make the same call again.
-    const isNewCall = !hasWaited && returns === 0 && call.retries === 0
+    const isNewCall = !isWoken && returns === 0 && call.retries === 0
     if (this.state.end !== null && isNewCall && readIdentity(call).time === null) {
       this.state = new JournalState()
       this.#bytes = 0
@@ -98,6 +113,10 @@ export class CallJournal {
     }
   }
 
+  note(notes: JournalNotes): JournalRecord {
+    return { type: 'end', state: null, note: `${this.run}:${this.#notes++}`, ...notes }
+  }
+
   /** The fields that every record of the step has. */
   identify(name: string, kind: StepKind): StepState {
     const { label = this.#maskName(name, kind), attempt = 0 } = this.state.steps.get(name) ?? {}
@@ -108,13 +127,15 @@ export class CallJournal {
   recordOutcome(name: string, kind: StepKind, outcome: StepOutcome): JournalRecord {
     this.#notePrivacy(outcome)
     const record = { type: 'ended', ...this.identify(name, kind), outcome } as const
-    if (outcome.failure !== undefined) {
-      const shown = this.#display.failure(outcome.failure, false)
-      return { ...record, shown: `${shown.exception_type}: ${shown.exception_message}` }
-    }
+    if (outcome.failure !== undefined) return { ...record, shown: this.showFailure(outcome.failure) }
     if (outcome.text === undefined) return record
     const isSecret = isMaskedKey(name, this.#deps.history.policies.of(this.#task.name))
     return { ...record, shown: isSecret ? maskedValue : this.#display.result(decodeJson(outcome.text)) }
+  }
+
+  showFailure(failure: TaskFailure): string {
+    const shown = this.#display.failure(failure, false)
+    return `${shown.exception_type}: ${shown.exception_message}`
   }
 
   /** Writes the records that fit. @throws TakenOver, Abandoned; StepError if one does not fit */
@@ -162,7 +183,7 @@ export class CallJournal {
     if (before.end === 'succeeded' || (before.end === 'replaced' && callKey === undefined)) return []
     return entries
       .map(decodeRecord)
-      .filter(({ type }) => type !== 'end')
+      .filter((record) => record.type !== 'end' || record.state === null)
       .map((record) => (record.type === 'blamed' ? { ...record, failedRetries: -1 } : record))
   }
 

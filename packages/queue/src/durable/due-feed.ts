@@ -4,6 +4,7 @@ import type { DueCalls, LineEntry } from '@celeriac/core'
 import type { DurableDeps } from './durable-deps.ts'
 import { runLeaseOf } from './durable-run.ts'
 import { keptMs } from './journal-records.ts'
+import { findHeadStartMs } from './left-calls.ts'
 
 const batch = 100
 /** An event from another process is noticed within this time. The poll costs the same however many calls wait. */
@@ -19,6 +20,7 @@ export class DueFeed {
   #isRequested = false
   #isStopped = false
   #cancelTimer?: () => void
+  #standingBack = { until: -Infinity, storeAheadMs: 0 }
 
   constructor(queue: string, deps: DurableDeps, onFiled: () => void) {
     this.#queue = queue
@@ -31,6 +33,12 @@ export class DueFeed {
     if (this.isBusy || this.#isStopped) return
     this.isBusy = true
     this.#deps.leases.track(this.#run())
+  }
+
+  standBack(storeNow: number, forMs: number): boolean {
+    const [now, { until }] = [this.#deps.clock.now(), this.#standingBack]
+    this.#standingBack = { until: Math.max(until, now + forMs), storeAheadMs: storeNow - now }
+    return now < until
   }
 
   stop(): void {
@@ -54,7 +62,10 @@ export class DueFeed {
 
   /** Resolves with the time until the next pass. */
   async #moveDueCalls(): Promise<number> {
-    const { journal, leases } = this.#deps
+    const { clock, journal, leases } = this.#deps
+    const { until, storeAheadMs } = this.#standingBack
+    const headStartMs = clock.now() < until ? findHeadStartMs(clock.now() + storeAheadMs) : 0
+    if (headStartMs > 0) return headStartMs
     const store = await journal.open()
     journal.cleanUp()
     const { calls, nextInMs } = await store.takeDueCalls(this.#queue, batch, leases.leaseMs)
@@ -87,6 +98,8 @@ export class DueFeed {
       leaseMs,
       entries,
     }
+    // A store in memory tells all workers at once, and this one must be the first, as it is on a server.
+    if (journal.inMemory !== null) this.#onFiled()
     const { refused = [] } = await link.call((store) =>
       store.exchangeCalls({ ...exchange, releases: [], ends: [], slots: 0, reviews: 0 }),
     )

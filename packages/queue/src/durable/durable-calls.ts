@@ -1,10 +1,12 @@
+import type { TaskCall } from '@celeriac/celery'
 import { retryOfHeader } from '@celeriac/contracts/messages'
-import { isAppError } from '@celeriac/core'
+import { isAppError, type Delivery } from '@celeriac/core'
 import { backoffMs } from '@celeriac/runtime'
 import { ControlClient } from '../control/control-client.ts'
 import type { AppLimits } from '../limits/app-limits.ts'
 import type { Limiter } from '../limits/limiter.ts'
 import type { StoredRevocations } from '../revocation/stored-revocations.ts'
+import { StoredCall } from '../limits/stored-call.ts'
 import { refuseEviction } from '../schedules/refuse-eviction.ts'
 import { Abandoned, retryBackoff } from '../worker/delivery/patience.ts'
 import type { TaskOutcome } from '../worker/plain/metrics.ts'
@@ -15,11 +17,13 @@ import type { TaskRunDeps } from '../worker/plain/task-run.ts'
 import type { Job, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { CallJournal } from './call-journal.ts'
 import { answerExchangeOf, createAnswerTask } from './children.ts'
+import { CodeVersions } from './code-versions.ts'
 import { DueFeed } from './due-feed.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { DurableRun } from './durable-run.ts'
 import { recordEnd } from './end-call.ts'
 import { journalPrefixOf, keptMs } from './journal-records.ts'
+import { hasWaited, measureWait, overruledWarning } from './left-calls.ts'
 
 const warningIntervalMs = 60_000
 
@@ -30,6 +34,8 @@ export class DurableCalls {
   readonly #deps: DurableDeps
   readonly #feeds = new Map<string, DueFeed>()
   readonly #runs = new WeakMap<PlainTask, DurableRun>()
+  readonly #queues = new Set<string>()
+  #stopWatchingTasks: (() => void) | undefined
   #stopWatching: (() => void) | undefined
   #isStopped = false
   #warnedAt = Number.NEGATIVE_INFINITY
@@ -40,11 +46,13 @@ export class DurableCalls {
     this.#deps = {
       ...deps,
       journal: limits.journal,
+      versions: new CodeVersions(limits.journal),
       leases: limiter.leaseDeps,
       insist: (work) => this.#insist(work),
       reportStore: (err) => this.#reportStore(err),
       revoke: (ids, terminate = false) => this.#revoke(ids, terminate, revocations),
       poll: (queue) => this.#feeds.get(queue)?.request(),
+      standBack: (queue, now, forMs) => this.#feeds.get(queue)?.standBack(now, forMs) ?? false,
     }
   }
 
@@ -54,10 +62,19 @@ export class DurableCalls {
 
   /** An unreachable store does not stop the other tasks. @throws AppError CONFIG_INVALID, STORE_SCHEMA_OLDER */
   async start(): Promise<void> {
+    const { app, leases } = this.#deps
+    this.#stopWatchingTasks ??= app.tasks.watch?.((name) => {
+      if (app.tasks.find(name)?.options.durable === true) leases.track(this.#addLateTask())
+    })
     if (!this.#limits.hasDurable) return
     try {
       await refuseEviction(this.#limits.address, 'durable tasks')
       await this.#deps.journal.open()
+      // Versions are ordered by the start of their workers, not by their first calls.
+      const tasks = app.tasks.names().flatMap((name) => app.tasks.find(name) ?? [])
+      await Promise.all(
+        tasks.filter(({ options }) => options.durable).map((task) => this.#deps.versions.find(task)),
+      )
     } catch (error) {
       if (!isAppError(error) || !error.retryable) throw error
     }
@@ -65,7 +82,21 @@ export class DurableCalls {
 
   /** Rejects with BROKER_UNAVAILABLE. */
   async addQueue(queue: string): Promise<void> {
-    if (!this.#limits.hasDurable) return
+    this.#queues.add(queue)
+    if (this.#limits.hasDurable) await this.#serve(queue)
+  }
+
+  async #addLateTask(): Promise<void> {
+    // The application registers the task's limits after it has reported the task.
+    await Promise.resolve()
+    const { logger, patience } = this.#deps
+    await this.start().catch((err: unknown) => logger.error({ err }, 'the limit store cannot keep journals'))
+    for (const queue of this.#queues)
+      if (!this.#feeds.has(queue))
+        await patience.call(() => Promise.all([this.#serve(queue), this.#limiter.addQueue(queue)]))
+  }
+
+  async #serve(queue: string): Promise<void> {
     const { broker, topology, journal } = this.#deps
     const exchange = answerExchangeOf(topology.prefix)
     await broker.declare({
@@ -80,6 +111,7 @@ export class DurableCalls {
 
   stopTaking(): void {
     this.#isStopped = true
+    this.#stopWatchingTasks?.()
     this.#stopWatching?.()
     for (const feed of this.#feeds.values()) feed.stop()
   }
@@ -106,6 +138,27 @@ export class DurableCalls {
     const run =
       task.task.options.durable === true && outcome !== 'returned' ? this.#runs.get(task) : undefined
     if (run !== undefined) this.#deps.leases.track(run.release())
+  }
+
+  /** Tells whether the call has waited as a durable one, and still waits for code in which its task is durable. */
+  awaitsOtherCode(task: RegisteredTask | null, call: TaskCall, delivery: Delivery): boolean {
+    if (task?.options.durable === true || !hasWaited(call)) return false
+    const { app, clock, journal, logger } = this.#deps
+    // Such an entry only holds the place of its retry.
+    if (!journal.isAvailable || StoredCall.of(delivery)?.note.awayUntil !== undefined) return false
+    if (measureWait(call, app, clock.now(), true).leftMs > 0) return true
+    logger.warn({ task: call.task, task_id: call.id }, overruledWarning)
+    return false
+  }
+
+  /** Gives the end of a call that `awaitsOtherCode`. */
+  async leave(task: PlainTask): Promise<TaskEnd> {
+    try {
+      if (!this.#feeds.has(task.queue)) await this.#serve(task.queue)
+      return await new DurableRun(task, this.#deps).leaveUnrun()
+    } catch {
+      return { kind: 'killed', reason: 'handed_back' }
+    }
   }
 
   /** Settles a call that does not run. One that has run before ends its journal and its children first. */

@@ -1,11 +1,71 @@
 import type { z } from 'zod'
+import type { TaggedValue } from '@celeriac/celery'
 import type { Signature } from '../canvas/signature.ts'
+import type { ErrorFilter } from '../worker/plain/app/registered-task.ts'
 import type { SignatureLike, TaskContext } from '../worker/plain/app/task-context.ts'
 
 export interface StepInfo {
   /** The same for every run of this step in this call. Use it as an idempotency key. */
   readonly key: string
 }
+
+/** The retries of one step. The call holds no slot between the tries. Times are seconds. */
+export interface StepOptions {
+  /** The step rejects only after this many retries. The task's `retryFor` then no longer retries its error. */
+  readonly retries: number
+  /** @default the task's, or else every error */
+  readonly retryFor?: ErrorFilter
+  /** The delay of the first retry, which doubles with each further one. @default the task's, or else 1 */
+  readonly retryBackoff?: number
+  /** @default the task's */
+  readonly retryBackoffMax?: number
+  /** @default the task's */
+  readonly retryJitter?: boolean
+}
+
+type Exact = string | number | boolean | bigint | null | undefined | void | Date | Uint8Array | TaggedValue
+type Callable = (...args: never[]) => unknown
+type Unstorable =
+  | Callable
+  | symbol
+  | RegExp
+  | ReadonlyMap<unknown, unknown>
+  | ReadonlySet<unknown>
+  | { readonly [Symbol.toStringTag]: string }
+
+/** A value as the journal gives it back: the result of its `toJSON`, or its fields without its methods. */
+export type Stored<Value> = unknown extends Value
+  ? Value
+  : Value extends Exact
+    ? Value
+    : Value extends { toJSON(): infer Json }
+      ? Stored<Json>
+      : Value extends Unstorable
+        ? unknown
+        : Value extends readonly unknown[]
+          ? StoredList<Value>
+          : {
+              [
+                Key in keyof Value as Key extends symbol
+                  ? never
+                  : IsMethod<Value[Key]> extends true
+                    ? never
+                    : Key
+              ]: Stored<Value[Key]>
+            }
+
+type IsMethod<Value> = unknown extends Value
+  ? false
+  : [Value] extends [never]
+    ? false
+    : [Value] extends [Callable]
+      ? true
+      : false
+
+/** An array type is resolved lazily and a mapped one is not, which matters for recursive types. */
+type StoredList<List extends readonly unknown[]> = List[number][] extends List
+  ? Stored<List[number]>[]
+  : { [Index in keyof List]: Stored<List[Index]> }
 
 export interface EventOptions<Value> {
   /** Seconds. @default no limit */
@@ -17,7 +77,19 @@ export interface EventOptions<Value> {
 /** The context of a task with `durable: true`. Its handler runs again from the top after every wait. Times are seconds. */
 export interface DurableContext extends TaskContext {
   /** Runs `work` and records its value or error. Later runs of the handler get the record instead. */
-  step<Value>(this: void, name: string, work: (step: StepInfo) => Value): Promise<Awaited<Value>>
+  step<Value>(
+    this: void,
+    name: [Stored<Awaited<Value>>] extends [Awaited<Value>] ? never : string,
+    work: (step: StepInfo) => Value,
+    options?: StepOptions,
+  ): Promise<Stored<Awaited<Value>>>
+  /** Runs `work` and records its value or error. A value that the journal gives back as it is keeps its type. */
+  step<Value>(
+    this: void,
+    name: string,
+    work: (step: StepInfo) => Value,
+    options?: StepOptions,
+  ): Promise<Awaited<Value>>
   /** Waits without holding a slot. */
   sleep(this: void, name: string, seconds: number): Promise<void>
   /** Resolves with the value of `app.emit(event, value)`, even if that came first, or with null after the timeout. */

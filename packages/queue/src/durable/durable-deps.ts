@@ -1,10 +1,12 @@
 import type { AppJournal } from '../journal/app-journal.ts'
 import type { LeaseDeps } from '../limits/lease.ts'
 import type { TaskRunDeps } from '../worker/plain/task-run.ts'
+import type { CodeVersions } from './code-versions.ts'
 
 /** The worker, as its durable calls need it. */
 export interface DurableDeps extends TaskRunDeps {
   readonly journal: AppJournal
+  readonly versions: CodeVersions
   readonly leases: LeaseDeps
   /** Repeats a call of the journal until the store answers. @throws Abandoned */
   insist<Result>(work: () => Promise<Result>): Promise<Result>
@@ -14,4 +16,6 @@ export interface DurableDeps extends TaskRunDeps {
   revoke(taskIds: readonly string[], terminate?: boolean): Promise<void>
   /** A call of this queue may be due. */
   poll(queue: string): void
+  /** Gives other workers a head start on this queue's due calls. Returns true if they had one already. */
+  standBack(queue: string, storeNow: number, forMs: number): boolean
 }

@@ -18,11 +18,20 @@ import type { Job, JobEnd, JobHost, RunningJob, TaskPool } from '../worker/pool/
 import { CallJournal, TakenOver } from './call-journal.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { findKeepMs, recordEnd } from './end-call.ts'
-import { dayMs } from './journal-records.ts'
+import { dayMs, type JournalRecord } from './journal-records.ts'
+import { findNextOffer, hasWaited, leftHeader, measureWait, overruledWarning } from './left-calls.ts'
 import { OpenWaits } from './open-waits.ts'
 import { GuardedJob } from '../worker/pool/guarded-job.ts'
 import { createParkedEntry, keepStored, leadsGroup } from './parked-entry.ts'
-import { StepError, type KnownStep, type StepReply, type StepRequest } from './step-protocol.ts'
+import {
+  StepError,
+  type EndedStep,
+  type KeptInput,
+  type StepReply,
+  type StepRequest,
+} from './step-protocol.ts'
+
+type Answer = Omit<Extract<StepReply, { kind: 'steps' }>, 'kind' | 'journalId'>
 
 const unopenedDelayMs = 4_000
 const waiting: JobEnd = { kind: 'waiting' }
@@ -37,8 +46,10 @@ export class DurableRun {
   readonly #deps: DurableDeps
   readonly #journal: CallJournal
   readonly #waits: OpenWaits
-  #state: 'new' | 'open' | 'unopened' | 'suspended' | 'taken_over' | 'abandoned' = 'new'
+  #state: 'new' | 'open' | 'unopened' | 'suspended' | 'left' | 'taken_over' | 'abandoned' = 'new'
   #failed: readonly string[] = []
+  #caught: readonly string[] = []
+  #isOverruled = false
   #asking: Promise<unknown> = Promise.resolve()
   #hasEnded = false
   #keepMs: number | null = null
@@ -72,6 +83,12 @@ export class DurableRun {
     return new GuardedJob(running, end)
   }
 
+  /** Leaves a call whose task is unknown or not durable here. @throws Abandoned */
+  async leaveUnrun(): Promise<JobEnd> {
+    await this.#deps.insist(() => this.#journal.take())
+    return this.#leave()
+  }
+
   /** Call it when the task is settled, because it removes the standby. The journal expires later if this fails. */
   async release(): Promise<void> {
     if (this.#keepMs === null) return
@@ -81,13 +98,10 @@ export class DurableRun {
   async #answer(request: StepRequest, host: JobHost): Promise<StepReply> {
     try {
       if (this.#hasEnded || (this.#state !== 'new' && this.#state !== 'open')) return { kind: 'leave' }
-      if (request.kind === 'suspend') this.#state = 'suspended'
-      else
-        return {
-          kind: 'steps',
-          steps: await this.#perform(request, host),
-          journalId: this.#journal.state.journalId,
-        }
+      const answer =
+        request.kind === 'open' ? await this.#open(request.offer) : await this.#perform(request, host)
+      if (this.#state === 'open')
+        return { kind: 'steps', journalId: this.#journal.state.journalId, ...answer }
     } catch (error) {
       if (error instanceof TakenOver) this.#state = 'taken_over'
       else if (error instanceof Abandoned) this.#state = 'abandoned'
@@ -101,31 +115,71 @@ export class DurableRun {
     return { kind: 'leave' }
   }
 
-  async #perform(
-    request: Exclude<StepRequest, { kind: 'suspend' }>,
-    host: JobHost,
-  ): Promise<readonly KnownStep[]> {
+  /** Newer code marks the journal before it runs a step, so that even a step which is never recorded keeps older code away. */
+  async #open(offer?: KeptInput): Promise<Answer> {
+    const [journal, { call }] = [this.#journal, this.#task]
+    if (this.#state === 'new') await journal.open(offer)
+    this.#state = 'open'
+    const { state, version } = journal
+    const isHandover = version !== state.version
+    if (version < (state.version ?? 0)) await this.#onMismatch()
+    else if (isHandover) await journal.append([journal.note({ version })])
+    const hasTakenOffer = offer !== undefined && state.journalId === journal.run
+    const start = {
+      input: hasTakenOffer ? undefined : state.input,
+      hasTakenOffer,
+      wasAccepted: state.input === undefined && call.retries === 0 && hasWaited(call),
+      expected: [...state.expected],
+      isLoose: state.isLoose,
+      hasOneVersion: state.hasOneVersion,
+      isHandover,
+    }
+    const steps = [...state.steps.values()].map(({ name, kind, outcome, tries, isSent = false }) => ({
+      name,
+      kind,
+      isSent,
+      tries,
+      ...(outcome && { outcome }),
+    }))
+    return { steps, start }
+  }
+
+  /** Leaves the call, unless its wait is over. The journal records that, so that the call does not wait again. */
+  async #onMismatch(): Promise<void> {
+    const [journal, { call, name, id }, { app, clock, logger }] = [this.#journal, this.#task, this.#deps]
+    if (this.#isOverruled) return
+    if (measureWait(call, app, clock.now()).leftMs > 0) return void (this.#state = 'left')
+    this.#isOverruled = true
+    logger.warn({ task: name, task_id: id }, overruledWarning)
+    await journal.append([journal.note({ version: journal.version, isOverruled: true })])
+  }
+
+  async #perform(request: Exclude<StepRequest, { kind: 'open' }>, host: JobHost): Promise<Answer> {
     const journal = this.#journal
-    if (request.kind === 'open') {
-      if (this.#state === 'new') await journal.open()
-      this.#state = 'open'
-      return [...journal.state.steps.values()].map(({ name, kind, outcome, isSent = false }) => ({
-        name,
-        kind,
-        isSent,
-        ...(outcome && { outcome }),
-      }))
+    const notes = request.notes === undefined ? [] : [journal.note(request.notes)]
+    this.#caught = request.caught ?? []
+    if (request.isMismatch === true) await this.#onMismatch()
+    if (this.#state === 'left') {
+      // This code cannot finish the call, so it must not keep the earlier code away.
+      const withdrawn = journal.state.hasOneVersion ? [] : [journal.note({ version: 0 })]
+      const records = [...this.#recordOutcomes(request.kind === 'sync' ? request.finished : []), ...withdrawn]
+      if (records.length > 0) await journal.append(records)
+      return { steps: [] }
+    }
+    if (request.kind !== 'sync' && notes.length > 0) await journal.append(notes)
+    if (request.kind === 'suspend') {
+      this.#state = 'suspended'
+      return { steps: [] }
     }
     if (request.kind === 'end') {
       this.#failed = request.failed
       const steps = request.unread.slice(0, 20).map((name) => journal.state.steps.get(name)?.label)
       if (steps.length > 0) host.logger.warn({ steps }, 'the handler no longer uses some recorded steps')
-      return []
+      return { steps: [] }
     }
-    const finished = request.finished.map(({ name, kind, outcome }) =>
-      journal.recordOutcome(name, kind, outcome),
-    )
-    const over = await this.#waits.update(request.waits).catch(async (error: unknown) => {
+    const finished = [...notes, ...this.#recordOutcomes(request.finished)]
+    const due: string[] = []
+    const over = await this.#waits.update(request.waits, due).catch(async (error: unknown) => {
       await journal.append(finished)
       throw error
     })
@@ -133,7 +187,11 @@ export class DurableRun {
     await journal.append(records)
     const steps = records.filter((record) => 'name' in record)
     for (const { name } of steps) this.#waits.dropAnswers(name)
-    return steps
+    return { steps, due }
+  }
+
+  #recordOutcomes(finished: readonly EndedStep[]): readonly JournalRecord[] {
+    return finished.map(({ name, kind, outcome }) => this.#journal.recordOutcome(name, kind, outcome))
   }
 
   async #finish(end: JobEnd): Promise<JobEnd> {
@@ -141,13 +199,21 @@ export class DurableRun {
     if (end.kind === 'killed' && end.reason === 'handed_back') return end
     await this.#asking
     const isTerminated = end.kind === 'killed' && end.reason === 'terminated'
+    const steps =
+      end.kind === 'retry' ? [] : this.#caught.map((name) => this.#journal.state.steps.get(name)?.label)
+    if (steps.length > 0)
+      this.#deps.logger.warn(
+        { task: this.#task.name, task_id: this.#task.id, steps: steps.slice(0, 20) },
+        "the handler has caught a step's error, so retryFor does not retry it; give the step its own retries",
+      )
     if (this.#state === 'abandoned') return handedBack
     if (this.#state === 'unopened') return this.#sendBack()
     if (this.#state === 'taken_over') return this.#standBy()
     if (this.#state === 'suspended' && !isTerminated) return this.#park()
     try {
       // Middleware or the schema has ended the call. The journal is opened all the same, so that a retry finds its steps.
-      if (this.#state === 'new') await this.#journal.open().catch(() => undefined)
+      if (this.#state === 'new') await this.#open().catch(() => undefined)
+      if (this.#state === 'left' && !isTerminated) return await this.#leave()
       if (this.#journal.state.journalId === '') return end
       await recordEnd(this.#journal, this.#task, end, this.#failed, this.#deps)
       this.#keepMs = findKeepMs(this.#journal, end, this.#deps.clock.now())
@@ -158,10 +224,25 @@ export class DurableRun {
     }
   }
 
-  async #park(): Promise<JobEnd> {
+  /** A worker that did not stand back yet may have beaten the right one, so the call is offered again at once. */
+  async #leave(): Promise<JobEnd> {
+    const [task, deps] = [this.#task, this.#deps]
+    const wait = measureWait(task.call, deps.app, deps.clock.now(), task.task.options.durable !== true)
+    if (task.call.headers[leftHeader] !== wait.header)
+      deps.logger.warn(
+        { task: task.name, task_id: task.id, wait_s: Math.round(wait.leftMs / 1_000) },
+        'other code has run this durable call; it waits for a newer worker',
+      )
+    task.left = wait.header
+    const { now } = await deps.insist(() => deps.journal.read('clock'))
+    const stoodBack = deps.standBack(task.queue, now, wait.leftMs)
+    return this.#park(findNextOffer(now, stoodBack ? wait : { ...wait, waitedMs: 0 }), [])
+  }
+
+  async #park(dueAt = this.#waits.dueAt, watches = this.#waits.watches): Promise<JobEnd> {
     const [task, deps] = [this.#task, this.#deps]
     const isRevoked = deps.revoked.findCovering(task.id, task.deliveries) !== undefined
-    const wait = this.#createWait(isRevoked ? 0 : this.#waits.dueAt, this.#waits.watches)
+    const wait = this.#createWait(isRevoked ? 0 : dueAt, watches)
     const { isAccepted, now } = await this.#journal.write({ action: 'release', wait })
     if (!isAccepted) return this.#standBy()
     // The journal wakes the call. This review only frees the group if the journal is lost.

@@ -2,20 +2,23 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { hash } from 'node:crypto'
 import {
   decodeJson,
+  defined,
   encodeJson,
   Ignore,
   Reject,
   Retry,
-  toTaskError,
   wordsOf,
   type SignatureDict,
 } from '@celeriac/celery'
 import { z } from 'zod'
-import { failureOf } from '../worker/plain/handler-outcome.ts'
-import type { TaskOptions } from '../worker/plain/app/registered-task.ts'
+import { backoffOf, failureOf } from '../worker/plain/handler-outcome.ts'
+import { toErrorTest, type TaskOptions } from '../worker/plain/app/registered-task.ts'
 import { dictOf, type TaskContext } from '../worker/plain/app/task-context.ts'
 import { hostOf } from '../worker/pool/job-context.ts'
-import type { DurableContext } from './durable-context.ts'
+import type { DurableContext, StepInfo, StepOptions } from './durable-context.ts'
+import { readErrorFields, rebuildError } from './error-fields.ts'
+import { hasRunBefore } from './journal-records.ts'
+import type { CallInput, RestoredInput } from './kept-input.ts'
 import { Replay } from './replay.ts'
 import {
   journalLimits,
@@ -24,18 +27,36 @@ import {
   Suspended,
   type StepKind,
   type StepOutcome,
+  type WaitRequest,
 } from './step-protocol.ts'
+import { applyChanges, findCasts } from './value-changes.ts'
 
-export interface DurableTask extends Pick<TaskOptions, 'retryFor'> {
+export interface InputReader {
+  readonly input: CallInput
+  /** Parses the arguments as those of a new call. @throws TypeError, ArgumentsError */
+  parse(): object
+  explain(problems: RestoredInput['problems']): Error
+}
+
+export interface DurableTask {
   readonly name: string
+  readonly options: TaskOptions
   /** Takes a child's signature through the middleware. */
   prepare(signature: SignatureDict): Promise<SignatureDict>
 }
 
 const defaultCallTimeoutS = 86_400
 const timeout = z.number().nonnegative().optional()
+const callable = z.custom((given) => typeof given === 'function', 'expected a function')
+const stepOptions = z.strictObject({
+  retries: z.int().min(0).max(1_000),
+  retryFor: z.union([z.array(callable), callable]).optional(),
+  retryBackoff: timeout,
+  retryBackoffMax: timeout,
+  retryJitter: z.boolean().optional(),
+})
 const schemas = {
-  step: z.object({ work: z.custom((given) => typeof given === 'function', 'expected a function') }),
+  step: z.object({ work: callable, options: stepOptions.optional() }),
   sleep: z.object({ seconds: z.number() }),
   waitFor: z.strictObject({ timeout, schema: z.instanceof(z.ZodType).optional() }),
   call: z.strictObject({ timeout }),
@@ -59,7 +80,16 @@ class StepPromise<Value> extends Promise<Value> {
   }
 }
 
-const decodeValue = (text: string | undefined): unknown => (text === undefined ? undefined : decodeJson(text))
+const decodeValue = ({ text, casts }: StepOutcome): unknown =>
+  text === undefined ? undefined : applyChanges(decodeJson(text), casts)
+
+const onRetriesRead = Symbol('on retries read')
+/** All requests share this getter, because one of its own would be slow to make. */
+const retriesProperty: PropertyDescriptor = {
+  get(this: { readonly [onRetriesRead]: () => number }): number {
+    return this[onRetriesRead]()
+  },
+}
 
 /** Gives a handler its steps, in whichever process it runs. */
 export class HandlerSteps {
@@ -81,27 +111,60 @@ export class HandlerSteps {
   }
 
   /** @throws Suspended, StepError, and whatever the handler throws */
-  async run(handler: (context: DurableContext) => unknown): Promise<unknown> {
+  async run(
+    reader: InputReader,
+    handler: (args: never, context: DurableContext) => unknown,
+  ): Promise<unknown> {
     const replay = this.#replay
-    await replay.open()
-    new Promise((resolve) => resolve(handler(this.#createContext()))).then(
+    const args = (await this.#open(reader)) as never
+    new Promise((resolve) => resolve(handler(args, this.#createContext()))).then(
       (value) => this.#isOpen() && replay.end({ value }),
       (error: unknown) => this.#isOpen() && replay.end({ error }),
     )
     const ending = await replay.drive((error) => this.#blame(error, new Set()))
     if ('value' in ending) return ending.value
+    // The step's own error object may be thrown again by other calls, so only the recorded one carries the mark.
+    if (ending.error instanceof Error && Reflect.get(ending.error, retriedMark) === false) throw ending.error
     throw this.#originals.get(this.#sources.get(ending.error)) ?? ending.error
+  }
+
+  /** Gives the input. A new call's input goes into the write that opens its journal, so it costs no round trip. */
+  async #open({ input, parse, explain }: InputReader): Promise<object> {
+    const [{ request }, replay] = [this.#context, this.#replay]
+    const fresh = hasRunBefore(request, request.redelivered) ? undefined : parse()
+    const start = await replay.open(fresh && input.keep(fresh))
+    if (start.hasTakenOffer && fresh !== undefined) return fresh
+    const kept = start.input?.digest === input.digest ? start.input : undefined
+    const {
+      value,
+      problems = [],
+      isChanged = true,
+    } = kept || start.wasAccepted ? input.restore(kept) : { value: fresh ?? parse() }
+    if (problems.length > 0) {
+      await replay.report({ isMismatch: true })
+      throw explain(problems)
+    }
+    if (isChanged) await replay.report({ notes: { input: input.keep(value, kept) } })
+    return value
   }
 
   #createContext(): DurableContext {
     const [context, replay] = [this.#context, this.#replay]
+    const request = { ...context.request }
+    // A handler that reads its retries may branch on them.
+    Object.defineProperty(request, onRetriesRead, {
+      value: () => (replay.expected.noteFork(), context.request.retries),
+    })
     return {
       ...context,
+      request: Object.defineProperty(request, 'retries', retriesProperty),
       updateState: (...given) => replay.during(context.updateState(...given)),
       apply: (...given) => replay.during(context.apply(...given)),
       addToChord: (signature) => replay.during(context.addToChord(signature)),
-      step: (name, work) =>
-        this.#add(name, 'step', { work }, () => replay.runStep(name, () => this.#work(name, work))),
+      step: (name: string, work: (step: StepInfo) => unknown, options?: StepOptions) =>
+        this.#add<never>(name, 'step', { work, options }, () =>
+          replay.runStep(name, (tries) => this.#work(name, work, options, tries)),
+        ),
       sleep: (name, seconds) =>
         this.#add(name, 'sleep', { seconds }, () => replay.beginWait({ name, kind: 'sleep', seconds })),
       waitFor: (name, options = {}) =>
@@ -110,7 +173,7 @@ export class HandlerSteps {
           'waitFor',
           options,
           () => replay.beginWait({ name, kind: 'waitFor', seconds: options.timeout ?? null }),
-          (text) => (text === undefined ? null : parseEvent(name, text, options.schema)),
+          ({ text }) => (text === undefined ? null : parseEvent(name, text, options.schema)),
         ),
       call: (name, given, options = {}) =>
         this.#add(name, 'call', options, () => {
@@ -137,12 +200,13 @@ export class HandlerSteps {
     decode = decodeValue,
   ): Promise<Value> {
     const promise = new StepPromise<Value>((resolve, reject) => {
-      const deliver = ({ text, failure, isRetried }: StepOutcome): void => {
+      const deliver = (outcome: StepOutcome): void => {
+        const { failure, fields, isRetried, isSpent } = outcome
         try {
-          if (failure === undefined) return resolve(decode(text) as Value)
-          const error = toTaskError(failure.exception, failure.traceback)
+          if (failure === undefined) return resolve(decode(outcome) as Value)
+          const error = rebuildError(failure, fields)
           this.#sources.set(error, name)
-          reject(isRetried === true ? Object.assign(error, { [retriedMark]: true }) : error)
+          reject(isRetried || isSpent ? Object.assign(error, { [retriedMark]: isRetried === true }) : error)
         } catch (error) {
           this.#sources.set(error, name)
           this.#replay.noteFailed(name)
@@ -182,7 +246,12 @@ export class HandlerSteps {
     return ending === null
   }
 
-  async #work(name: string, work: Parameters<DurableContext['step']>[1]): Promise<StepOutcome> {
+  async #work(
+    name: string,
+    work: (step: StepInfo) => unknown,
+    options: StepOptions | undefined,
+    tries: number,
+  ): Promise<StepOutcome | WaitRequest> {
     const key = hash('sha256', `${this.#replay.journalId}/${name}`).slice(0, 32)
     let value: unknown
     try {
@@ -190,18 +259,39 @@ export class HandlerSteps {
     } catch (error) {
       // These end the handler, and are no outcome of the step.
       if (error instanceof Retry || error instanceof Ignore || error instanceof Reject) throw error
-      this.#originals.set(name, error)
-      return { failure: failureOf(error), isRetried: this.#task.retryFor?.(error) === true }
+      return this.#fail(name, error, options, tries)
     }
     try {
-      const outcome = value === undefined ? {} : { text: encodeJson(value, { nonFinite: 'write' }) }
-      decodeValue(outcome.text)
-      return outcome
+      if (value === undefined) return {}
+      const text = encodeJson(value, { nonFinite: 'write' })
+      const casts = findCasts(decodeJson(text), value)
+      return casts.length === 0 ? { text } : { text, casts }
     } catch (error) {
       throw new StepError(
         `the value of the step "${name}" cannot be stored: ${wordsOf(error)}; return plain data`,
       )
     }
+  }
+
+  #fail(
+    name: string,
+    error: unknown,
+    options: StepOptions | undefined,
+    tries: number,
+  ): StepOutcome | WaitRequest {
+    const [failure, task] = [failureOf(error), this.#task.options]
+    const retryFor = options?.retryFor === undefined ? task.retryFor : toErrorTest(options.retryFor)
+    const isOwn = options !== undefined && (retryFor === undefined || retryFor(error) === true)
+    if (isOwn && tries < options.retries) {
+      const { retryBackoff = task.retryBackoff || 1, retryBackoffMax, retryJitter } = options
+      const backoff = { ...task, retryBackoff, ...defined({ retryBackoffMax, retryJitter }) }
+      return { name, kind: 'step', seconds: backoffOf(backoff, tries).countdown ?? 0, failure }
+    }
+    this.#originals.set(name, error)
+    const fields = readErrorFields(error)
+    return isOwn
+      ? { failure, fields, isSpent: true }
+      : { failure, fields, isRetried: task.retryFor?.(error) === true }
   }
 
   #blame(error: unknown, seen: Set<unknown>): readonly string[] {

@@ -1,11 +1,16 @@
 /** The format of a durable call's journal. Waiting calls outlive releases, so records may only gain optional fields. */
 import { hash } from 'node:crypto'
 import { callKeyOf, decodeJson, encodeJson, type TaskCall } from '@celeriac/celery'
+import { retryOfHeader } from '@celeriac/contracts/messages'
 import type { JournalEntry } from '@celeriac/core'
-import type { StepKind, StepOutcome } from './step-protocol.ts'
+import type { KeptInput, RunNotes, StepKind, StepOutcome } from './step-protocol.ts'
 
 /** The message of a call that has waited names its journal here. */
 export const waitedHeader = 'celeriac_waited'
+
+/** Tells whether the call may have a journal already. */
+export const hasRunBefore = ({ headers, retries }: TaskCall, isRedelivered: boolean): boolean =>
+  isRedelivered || retries > 0 || waitedHeader in headers || retryOfHeader in headers
 
 export const dayMs = 86_400_000
 /** The due time of a wait without a timeout. */
@@ -31,6 +36,8 @@ export interface StepState {
   readonly kind: StepKind
   /** Grows when a retry runs a failed step again. */
   readonly attempt: number
+  /** The failed tries of this attempt, for a step with its own retries. */
+  readonly tries?: number
   readonly dueAt?: number
   readonly children?: Children
   readonly isSent?: boolean
@@ -43,12 +50,21 @@ export interface StepState {
 
 export type CallEnd = 'succeeded' | 'failed' | 'revoked' | 'replaced'
 
+export interface JournalNotes extends RunNotes {
+  /** The version of the code that runs the call from here on. Any version may follow 0. */
+  readonly version?: number
+  /** The wait for other code is over, so no step up to here is expected any more. */
+  readonly isOverruled?: boolean
+}
+
 /** The records of one step add up to its state. */
 export type JournalRecord =
   /** The ids of children and the keys of steps are derived from the journal's id, which is stored as `seed`. */
-  | { readonly type: 'call'; readonly task: string; readonly seed: string }
+  | ({ readonly type: 'call'; readonly task: string; readonly seed: string } & JournalNotes)
   | ({ readonly type: 'began' | 'sent' | 'ended' | 'blamed' } & StepState)
   | { readonly type: 'end'; readonly state: CallEnd }
+  /** Release 0.5.0 takes any new type for a step, but ignores an end without a state. */
+  | ({ readonly type: 'end'; readonly state: null; readonly note: string } & JournalNotes)
 
 export const digest = (...parts: readonly (string | number)[]): string =>
   hash('sha256', JSON.stringify(parts), 'base64url').slice(0, 22)
@@ -63,8 +79,14 @@ export const callPrefixOf = (callId: string, callKey: string, task: string): str
 export const journalKeyOf = (call: TaskCall): string =>
   callPrefixOf(call.id, callKeyOf(call), call.task) + String(call.replacedTaskNesting).padStart(9, '0')
 
+function nameRecord(record: JournalRecord): string {
+  if ('note' in record) return `${record.input === undefined ? 'note' : 'input'}:${record.note}`
+  if (!('name' in record)) return record.type
+  return `${record.type}:${digest(record.name, record.attempt)}${record.tries ?? ''}`
+}
+
 export const encodeRecord = (record: JournalRecord): Omit<JournalEntry, 'at'> => ({
-  name: 'name' in record ? `${record.type}:${digest(record.name, record.attempt)}` : record.type,
+  name: nameRecord(record),
   value: encodeJson(record, { nonFinite: 'write' }),
 })
 
@@ -77,6 +99,13 @@ export class JournalState {
   /** A retry from the failure list keeps it, so that its steps keep their keys. */
   journalId = ''
   end: CallEnd | null = null
+  input: KeptInput | undefined
+  /** It is null while only workers of 0.5.0 have run the call. */
+  version: number | null = null
+  hasOneVersion = true
+  isLoose = false
+  /** The steps that the same code is sure to ask for again, in the order of their latest records. */
+  readonly expected = new Set<string>()
   /** The latest attempt of each step. Those with an outcome are in the order of their outcomes. */
   readonly steps = new Map<string, StepState & { readonly at: number }>()
   /** The id under which each member was last sent, by its key. */
@@ -91,14 +120,30 @@ export class JournalState {
   add(record: JournalRecord, at: number): void {
     if (record.type === 'call') [this.task, this.journalId] = [record.task, record.seed]
     else if (record.type === 'end') this.end ??= record.state
-    else {
+    if (record.type === 'call' || 'note' in record) this.#addNotes(record)
+    else if (record.type !== 'end') {
       const { keys = [], results = [] } = (record.type === 'sent' && record.children) || {}
       for (const [index, key] of keys.entries()) this.memberIds.set(key, results[index] ?? '')
       for (const [key, result] of Object.entries(record.outcome?.members ?? {}))
         this.memberResults.set(key, result)
       const known = this.steps.get(record.name)
       if (record.type === 'ended') this.steps.delete(record.name)
-      this.steps.set(record.name, { ...(known?.attempt === record.attempt && known), ...record, at })
+      // The time and the error of a step's last backoff do not describe its outcome.
+      const adds = known?.attempt === record.attempt && (known.tries === undefined || record.type !== 'ended')
+      this.steps.set(record.name, { ...(adds && known), ...record, at })
+      if (record.type === 'ended') this.expected.delete(record.name)
+      if (record.type !== 'blamed' && this.version !== null) this.expected.add(record.name)
     }
+  }
+
+  #addNotes({ input, version, isOverruled, isLoose, running = [], optional = [] }: JournalNotes): void {
+    const hasNewArguments = input !== undefined && input.digest !== (this.input ?? input).digest
+    if (isOverruled === true || hasNewArguments) this.expected.clear()
+    if (version !== undefined && version !== this.version && this.steps.size > 0) this.hasOneVersion = false
+    this.version = version ?? this.version
+    this.input = input ?? this.input
+    this.isLoose ||= isLoose === true
+    for (const name of running) this.expected.add(name)
+    for (const name of optional) this.expected.delete(name)
   }
 }

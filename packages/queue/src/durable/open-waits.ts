@@ -43,8 +43,8 @@ export class OpenWaits {
     return [...this.#open.values()].flatMap(({ watches }) => watches)
   }
 
-  /** Begins the new waits, and gives the records of all that are over, earliest first. */
-  async update(requests: readonly WaitRequest[]): Promise<readonly JournalRecord[]> {
+  /** Begins the new waits, and gives the records of all that are over, earliest first. It adds the steps to try again to `due`. */
+  async update(requests: readonly WaitRequest[], due: string[]): Promise<readonly JournalRecord[]> {
     if (requests.length + this.#open.size === 0) return []
     const [journal, deps] = [this.#journal, this.#deps]
     const { now } = await deps.insist(() => deps.journal.read('clock'))
@@ -53,7 +53,8 @@ export class OpenWaits {
       const check = await checkWait(step, journal.state, now, deps)
       if ('watches' in check) this.#open.set(step, check)
       else this.#open.delete(step)
-      return 'watches' in check ? [] : [{ ...check, step }]
+      if (!('watches' in check) && step.kind === 'step') due.push(step.name)
+      return 'watches' in check || step.kind === 'step' ? [] : [{ ...check, step }]
     })
     const over = (await Promise.all(checks)).flat().sort((left, right) => left.at - right.at)
     return over.map(({ step, outcome }) => journal.recordOutcome(step.name, step.kind, outcome))
@@ -75,17 +76,25 @@ export class OpenWaits {
     const runner = new StepRunner(this.#deps, this.#task.call, this.#task.queue)
     const began: JournalRecord[] = []
     const unsent = new Map<StepState, CanvasPlan>()
-    for (const { name, kind, seconds, signature } of requests) {
+    for (const { name, kind, seconds, signature, failure } of requests) {
       const known = journal.state.steps.get(name)
       const isSent = known?.isSent === true
       const ownDueAt = Math.min(never, now + Math.ceil(Math.max(0, seconds ?? Infinity) * 1_000))
-      const dueAt = kind === 'call' && !isSent ? ownDueAt : (known?.dueAt ?? ownDueAt)
+      const dueAt =
+        (kind === 'call' && !isSent) || failure !== undefined ? ownDueAt : (known?.dueAt ?? ownDueAt)
       let step: StepState = isSent ? known : { ...journal.identify(name, kind), dueAt }
       if (signature !== undefined && !isSent) {
         const { plan, children } = this.#plan(step, signature, dueAt - now, runner)
         unsent.set((step = { ...step, children }), plan)
       }
-      if (known?.dueAt === undefined) began.push({ ...step, type: 'began' })
+      if (failure !== undefined)
+        began.push({
+          ...step,
+          type: 'began',
+          tries: (known?.tries ?? 0) + 1,
+          shown: journal.showFailure(failure),
+        })
+      else if (known?.dueAt === undefined) began.push({ ...step, type: 'began' })
       this.#open.set(step, { watches: [] })
     }
     if (began.length + unsent.size > 0) await journal.append(began)

@@ -1,5 +1,5 @@
 import { rescuesHeader, returnsHeader } from '@celeriac/celery'
-import type { CallPlace, LineEntry } from '@celeriac/core'
+import type { CallPlace, LineClaim, LineEntry } from '@celeriac/core'
 import { readNote } from '../limits/call-note.ts'
 import { encodeMessage, entryPrefixOf, messageOf, StoredCall } from '../limits/stored-call.ts'
 import { freeLine } from '../limits/stores/line-text.ts'
@@ -7,18 +7,26 @@ import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { CallJournal } from './call-journal.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { digest, waitedHeader } from './journal-records.ts'
+import { leftHeader } from './left-calls.ts'
 
-const findPlace = ({ limited, call }: PlainTask): CallPlace =>
-  limited?.findPlace() ?? {
-    line: freeLine,
-    delayMs: 0,
-    group: '',
-    rank: 0,
-    note: JSON.stringify(readNote(call)),
-  }
+function findPlace(task: PlainTask, priority = 0): CallPlace {
+  const { limited, call } = task
+  if (limited !== null) return limited.findPlace()
+  const { group, note } = findForeignClaim(task) ?? {}
+  if (group === undefined || note === undefined)
+    return { line: freeLine, delayMs: 0, group: '', rank: 0, note: JSON.stringify(readNote(call)) }
+  return { line: '', delayMs: 0, group, rank: group.startsWith('unique:') ? 0 : priority, note }
+}
+
+/** A call that is left keeps its group, even if this code declares no such limit. */
+function findForeignClaim({ limited, left, deliveries }: PlainTask): LineClaim | undefined {
+  const claim = limited === null && left !== null ? StoredCall.of(deliveries[0])?.claim : undefined
+  return claim?.group === '' ? undefined : claim
+}
 
 /** A unique or ordered call stays the leader of its group while it waits. */
-export const leadsGroup = ({ limited }: PlainTask): boolean => limited !== null && limited.group !== ''
+export const leadsGroup = (task: PlainTask): boolean =>
+  task.limited === null ? findForeignClaim(task) !== undefined : task.limited.group !== ''
 
 /** Makes the entry with which a waiting call returns to the lines. It replaces the place that a leader has kept there. */
 export function createParkedEntry(
@@ -28,15 +36,26 @@ export function createParkedEntry(
 ): LineEntry {
   const [delivery] = task.deliveries
   const claim = leadsGroup(task) ? StoredCall.of(delivery)?.claim : undefined
-  const priority = Math.min(255, Math.max(0, Math.trunc(task.call.priority) || 0))
+  const given = Math.min(255, Math.max(0, Math.trunc(task.call.priority) || 0))
+  const priority = broker.isLowPriorityFirst === true ? given : 255 - given
   // The call has started and made progress, so neither its expiry nor its earlier crashes count any more.
-  const { [returnsHeader]: _returns, [rescuesHeader]: _rescues, ...kept } = delivery.headers ?? {}
-  const headers = { ...kept, expires: null, [waitedHeader]: journal.key }
+  const {
+    [returnsHeader]: _returns,
+    [rescuesHeader]: _rescues,
+    [leftHeader]: _left,
+    ...kept
+  } = delivery.headers ?? {}
+  const headers = {
+    ...kept,
+    expires: null,
+    [waitedHeader]: journal.key,
+    ...(task.left !== null && { [leftHeader]: task.left }),
+  }
   return {
-    ...findPlace(task),
+    ...findPlace(task, priority),
     id: claim?.id ?? entryPrefixOf(task.id) + digest(journal.run),
     generation: claim === undefined ? 0 : claim.generation + 1,
-    priority: broker.isLowPriorityFirst === true ? priority : 255 - priority,
+    priority,
     message: encodeMessage({
       ...delivery,
       ...messageOf(delivery),

@@ -7,10 +7,15 @@
  * branches. A suspension leaves the handler's promises pending for ever, so that no `catch` or `finally` sees it.
  */
 import { setImmediate } from 'node:timers/promises'
-import { journalFull, journalLimits, StepError, Suspended } from './step-protocol.ts'
+import { Ignore } from '@celeriac/celery'
+import { ExpectedSteps } from './expected-steps.ts'
+import { journalFull, journalLimits, retriedMark, StepError, Suspended } from './step-protocol.ts'
 import type {
   EndedStep,
+  KeptInput,
   KnownStep,
+  RunNotes,
+  RunStart,
   StepKind,
   StepOutcome,
   StepReply,
@@ -22,12 +27,18 @@ import type {
 const pollMs = 250
 /** After this time without an answer, the process may have been frozen and replaced, so it asks before a step runs. */
 const trustMs = 250
+/** A step that runs for this long is recorded as begun, so that other code finds it after a crash. */
+const slowMs = 100
+
+/** A try of a step gives an outcome, or the wait before its next try. */
+type Work = (tries: number) => Promise<StepOutcome | WaitRequest>
 
 type Ending = { readonly value: unknown } | { readonly error: unknown }
 
 export class Replay {
   journalId = ''
   ending: Ending | null = null
+  readonly expected = new ExpectedSteps()
   /** The steps whose promises the handler waits for. A wait that it has only begun does not suspend it. */
   readonly #awaited = new Set<string>()
   readonly #ask: (request: StepRequest) => Promise<StepReply>
@@ -40,6 +51,12 @@ export class Replay {
   readonly #finished: EndedStep[] = []
   readonly #waits: WaitRequest[] = []
   readonly #onConfirmed: (() => void)[] = []
+  /** Each starts the next try of its step. */
+  readonly #retrying = new Map<string, () => void>()
+  /** The running steps that are not recorded as begun, with their start times. */
+  readonly #unnoted = new Map<string, number>()
+  /** The steps that have failed in this run with an error that `retryFor` matches. */
+  readonly #retriable: string[] = []
   /** The failures after which the handler has asked for no further step. */
   #lastFailures: string[] = []
   #running = 0
@@ -51,8 +68,15 @@ export class Replay {
   }
 
   /** @throws Suspended, StepError */
-  open(): Promise<void> {
-    return this.#send({ kind: 'open' })
+  async open(offer?: KeptInput): Promise<RunStart> {
+    const start = (await this.#send({ kind: 'open', offer })) as RunStart
+    this.expected.begin(start)
+    return start
+  }
+
+  /** @throws Suspended, StepError */
+  async report(given: { readonly notes?: RunNotes; readonly isMismatch?: boolean }): Promise<void> {
+    await this.#send({ kind: 'sync', finished: [], waits: [], ...given })
   }
 
   /** Registers a step, and returns true if it has no outcome yet. @throws StepError */
@@ -69,19 +93,31 @@ export class Replay {
     if (known === undefined && this.#known.size >= journalLimits.steps) throw journalFull(name, '1,000 steps')
     if (known === undefined) this.#known.set(name, { name, kind })
     this.#asked.set(name, deliver)
+    this.expected.noteAsked(name)
     this.#lastFailures = []
     this.#offer(name)
     this.#wake()
     return known?.outcome === undefined
   }
 
-  runStep(name: string, work: () => Promise<StepOutcome>): void {
+  runStep(name: string, work: Work): void {
+    let tries = this.#known.get(name)?.tries ?? 0
     const run = async (): Promise<void> => {
-      const outcome = await work()
+      this.#waiting.delete(name)
+      if (tries === 0) this.#unnoted.set(name, performance.now())
+      const outcome = await work(tries++).finally(() => this.#unnoted.delete(name))
+      if ('kind' in outcome) return waitForTry(outcome)
+      if (outcome.isRetried === true) this.#retriable.push(name)
       this.#finished.push({ name, kind: 'step', outcome })
     }
     const start = (): void => void this.during(run().catch((error: unknown) => this.end({ error })))
-    if (performance.now() - this.#askedAt < trustMs) start()
+    const waitForTry = (wait: WaitRequest): void => {
+      this.#retrying.set(name, start)
+      this.beginWait(wait)
+    }
+    if (tries > 0) waitForTry({ name, kind: 'step', seconds: 0 })
+    // The replay must be over before it shows whether the handler has skipped a step.
+    else if (performance.now() - this.#askedAt < trustMs && !this.expected.mayBeSkipped) start()
     else this.#onConfirmed.push(start)
   }
 
@@ -97,6 +133,7 @@ export class Replay {
   /** The step has a value, but has failed all the same. */
   noteFailed(name: string): void {
     this.#lastFailures.push(name)
+    this.expected.noteFailed(name)
   }
 
   noteAwaited(name: string): void {
@@ -115,6 +152,7 @@ export class Replay {
 
   /** The first ending counts. */
   end(ending: Ending): void {
+    if (this.ending === null) this.expected.noteEnded()
     this.ending ??= ending
     this.#wake()
   }
@@ -123,6 +161,7 @@ export class Replay {
   async drive(blame: (error: unknown) => readonly string[]): Promise<Ending> {
     for (;;) {
       await setImmediate()
+      this.expected.isAnswering = false
       const { ending } = this
       if (ending === null && this.#deliverNext()) continue
       if (this.#finished.length + this.#waits.length + this.#onConfirmed.length > 0) await this.#sync()
@@ -135,26 +174,53 @@ export class Replay {
         return ending
       } else if (this.#running === 0 && [...this.#waiting].some((name) => this.#awaited.has(name))) {
         this.end({ error: new Suspended() })
-        await this.#send({ kind: 'suspend' })
+        await this.#send({
+          kind: 'suspend',
+          isMismatch: this.expected.isMissingAt('wait'),
+          caught: this.#caught,
+          notes: this.expected.takeNotes(),
+        })
       } else if (await this.#rest()) await this.#sync()
     }
   }
 
   #describeEnd(ending: Ending, blame: (error: unknown) => readonly string[]): StepRequest {
-    if ('value' in ending)
+    const { expected } = this
+    if ('value' in ending) {
+      const unread = [...this.#known.keys()].filter((name) => !this.#asked.has(name))
       return {
         kind: 'end',
         failed: [],
-        unread: [...this.#known.keys()].filter((name) => !this.#asked.has(name)),
+        unread,
+        caught: this.#caught,
+        isMismatch: expected.isMissingAt('success'),
       }
+    }
+    const { error } = ending
     const unseen = this.#ready.flatMap((step) => (step?.outcome.failure === undefined ? [] : [step.name]))
-    return { kind: 'end', failed: [...this.#lastFailures, ...unseen, ...blame(ending.error)], unread: [] }
+    const failed = [...this.#lastFailures, ...unseen, ...blame(error)]
+    return {
+      kind: 'end',
+      failed,
+      unread: [],
+      caught: error instanceof Error && retriedMark in error ? [] : this.#caught,
+      isMismatch: expected.isMissingAt(error instanceof Ignore ? 'success' : 'error'),
+      notes: expected.takeNotes({ optional: expected.listOptional(failed) }),
+    }
   }
 
-  /** Resolves with true if it is time to check the waits. */
+  get #caught(): readonly string[] {
+    return this.#retriable.filter((name) => this.#awaited.has(name))
+  }
+
+  /** Resolves with true if it is time to check the waits, or to record a slow step. */
   #rest(): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = this.#waiting.size > 0 ? setTimeout(resolve, pollMs, true) : undefined
+      const [first] = this.#unnoted.values()
+      const delayMs =
+        first === undefined ? pollMs : Math.max(1, Math.ceil(first + slowMs - performance.now()))
+      const timer =
+        first !== undefined || this.#waiting.size > 0 ? setTimeout(resolve, delayMs, true) : undefined
       this.#wake = () => {
         clearTimeout(timer)
         resolve(false)
@@ -167,7 +233,8 @@ export class Replay {
       const step = this.#ready[this.#cursor]
       if (step === undefined) continue
       this.#ready[this.#cursor] = undefined
-      if (step.outcome.failure !== undefined) this.#lastFailures.push(step.name)
+      if (step.outcome.failure !== undefined) this.noteFailed(step.name)
+      this.expected.isAnswering = true
       this.#asked.get(step.name)?.(step.outcome)
       return true
     }
@@ -184,11 +251,19 @@ export class Replay {
 
   async #sync(): Promise<void> {
     const starts = this.#onConfirmed.splice(0)
-    await this.#send({ kind: 'sync', finished: this.#finished.splice(0), waits: this.#waits.splice(0) })
+    const running = [...this.#unnoted.keys()]
+    this.#unnoted.clear()
+    await this.#send({
+      kind: 'sync',
+      finished: this.#finished.splice(0),
+      waits: this.#waits.splice(0),
+      isMismatch: this.#running === 0 && this.expected.isMissingAt('step'),
+      notes: this.expected.takeNotes({ running }),
+    })
     for (const start of starts) start()
   }
 
-  async #send(request: StepRequest): Promise<void> {
+  async #send(request: StepRequest): Promise<RunStart | undefined> {
     const askedAt = performance.now()
     const reply = await this.#ask(request)
     if (reply.kind !== 'steps') {
@@ -202,5 +277,7 @@ export class Replay {
       this.#known.set(step.name, { ...step, position: this.#ready.push(undefined) - 1 })
       this.#offer(step.name)
     }
+    for (const name of reply.due ?? []) if (this.ending === null) this.#retrying.get(name)?.()
+    return reply.start
   }
 }

@@ -1,12 +1,19 @@
 /** A durable handler may run in a child process, so it exchanges only plain data with its worker. */
 import { Ignore, TaskError, type SignatureDict, type TaskFailure } from '@celeriac/celery'
+import type { ErrorFields } from './error-fields.ts'
+import type { Change } from './value-changes.ts'
 
 export type StepKind = 'step' | 'sleep' | 'waitFor' | 'call'
 
 export interface StepOutcome {
   /** The value as JSON. A sleep, an event's timeout and `undefined` have none. */
   readonly text?: string
+  /** The types that JSON has changed in the value. */
+  readonly casts?: readonly Change[]
   readonly failure?: TaskFailure
+  readonly fields?: ErrorFields
+  /** The step has used up its own retries, so `retryFor` does not retry the call for it. */
+  readonly isSpent?: boolean
   /** The task's `retryFor` matched the error, whose class is not recorded. */
   readonly isRetried?: boolean
   /** It comes from a sensitive call. */
@@ -21,28 +28,82 @@ export interface KnownStep {
   readonly outcome?: StepOutcome
   /** Its child has been published. */
   readonly isSent?: boolean | undefined
+  /** The failed tries of a step with its own retries. */
+  readonly tries?: number | undefined
 }
 
 export type EndedStep = KnownStep & { readonly outcome: StepOutcome }
 
 export interface WaitRequest {
   readonly name: string
-  readonly kind: Exclude<StepKind, 'step'>
+  /** A `step` waits for its next try. */
+  readonly kind: StepKind
   readonly seconds: number | null
   readonly signature?: SignatureDict
+  /** A try has just failed with this error. */
+  readonly failure?: TaskFailure
 }
 
-export type StepRequest =
-  | { readonly kind: 'open' }
+export interface KeptInput {
+  /** The digest of the arguments as they were sent. */
+  readonly digest: string
+  /** The parameters, in their order at that time. */
+  readonly names: readonly string[]
+  readonly fields: Readonly<Record<string, { readonly shape: string; readonly changes?: readonly Change[] }>>
+}
+
+/** Facts that a run adds to its journal, beside the records of steps. */
+export interface RunNotes {
+  readonly input?: KeptInput
+  /** These steps have begun, and are taking their time. */
+  readonly running?: readonly string[]
+  /** The next attempt may take another branch, without these steps. */
+  readonly optional?: readonly string[]
+  /** The handler has asked for a step after I/O outside steps, so a replay may ask in another order. */
+  readonly isLoose?: boolean
+}
+
+/** The facts of the journal that a handler needs before it starts. */
+export interface RunStart {
+  /** It is absent if the journal has none, or has just got the one that the run offered. */
+  readonly input?: KeptInput | undefined
+  readonly hasTakenOffer: boolean
+  /** A worker that keeps no input has accepted these arguments. */
+  readonly wasAccepted: boolean
+  /** The steps that the handler must ask for again, in the journal's order. */
+  readonly expected: readonly string[]
+  readonly isLoose: boolean
+  /** The handler's source has never changed, so only its steps can show a change in the functions that it calls. */
+  readonly hasOneVersion: boolean
+  /** Another version has run the call last. */
+  readonly isHandover: boolean
+}
+
+export type StepRequest = {
+  /** This code does not fit the journal. */
+  readonly isMismatch?: boolean
+  readonly notes?: RunNotes | undefined
+  /** The handler has gone on after these steps failed with an error that `retryFor` matches. */
+  readonly caught?: readonly string[]
+} & (
+  | { readonly kind: 'open'; readonly offer?: KeptInput | undefined }
   /** Records steps, begins waits, and asks which waits are over. */
   | { readonly kind: 'sync'; readonly finished: readonly EndedStep[]; readonly waits: readonly WaitRequest[] }
   | { readonly kind: 'suspend' }
   /** A retry runs the steps in `failed` again. The handler has not asked for those in `unread`. */
   | { readonly kind: 'end'; readonly failed: readonly string[]; readonly unread: readonly string[] }
+)
 
 export type StepReply =
   /** The outcomes are in the journal's order. */
-  | { readonly kind: 'steps'; readonly journalId: string; readonly steps: readonly KnownStep[] }
+  | {
+      readonly kind: 'steps'
+      readonly journalId: string
+      readonly steps: readonly KnownStep[]
+      /** The steps whose next try is due. */
+      readonly due?: readonly string[]
+      readonly start?: RunStart
+    }
   /** The call goes on in another run. */
   | { readonly kind: 'leave' }
   | { readonly kind: 'fault'; readonly message: string }
@@ -68,5 +129,5 @@ export class Suspended extends Ignore {
   }
 }
 
-/** Marks a recorded error that `retryFor` has matched. */
+/** It is true on a recorded error that `retryFor` has matched, and false if its step has used up its own retries. */
 export const retriedMark = Symbol('retried')

@@ -1,20 +1,20 @@
 import type { MiddlewareStack } from '../app/middleware.ts'
 import type { RegisteredTask } from '../worker/plain/app/registered-task.ts'
 import type { TaskContext } from '../worker/plain/app/task-context.ts'
-import type { DurableTask, HandlerSteps as Steps } from './handler-steps.ts'
+import type { DurableTask, HandlerSteps as Steps, InputReader } from './handler-steps.ts'
 
 /** Wraps a durable handler, inside its middleware. A program that only calls the task never loads the steps. */
-export function withSteps<Args, Result>(
-  handler: (args: Args, context: TaskContext) => Result | Promise<Result>,
-  { name, options: { retryFor } }: Pick<RegisteredTask, 'name' | 'options'>,
+export function withSteps<Result>(
+  handler: (args: never, context: TaskContext) => Result | Promise<Result>,
+  { name, options }: Pick<RegisteredTask, 'name' | 'options'>,
   middleware: MiddlewareStack | null,
-): (args: Args, context: TaskContext) => Promise<Result> {
+): (input: InputReader, context: TaskContext) => Promise<Result> {
   let loaded: Promise<{ readonly HandlerSteps: typeof Steps }> | undefined
-  return async (args, context) => {
+  return async (input, context) => {
     const { HandlerSteps } = await (loaded ??= import('./handler-steps.ts'))
     const prepare: DurableTask['prepare'] = async (signature) =>
       middleware?.call(signature, {}, context.request, async (wrapped) => wrapped) ?? signature
-    const steps = new HandlerSteps({ name, prepare, ...(retryFor && { retryFor }) }, context)
-    return (await steps.run((durable) => handler(args, durable))) as Result
+    const steps = new HandlerSteps({ name, prepare, options }, context)
+    return (await steps.run(input, handler)) as Result
   }
 }

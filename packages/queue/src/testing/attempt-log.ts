@@ -124,6 +124,7 @@ function observeTask(task: RegisteredTask, thrown: unknown[], signal?: AbortSign
   return {
     name: task.name,
     options: task.options,
+    onFailure: task.onFailure,
     run(args, kwargs, given) {
       const context = signal ? { ...given, signal: AbortSignal.any([given.signal, signal]) } : given
       // The application knows its own handlers by the identity of the current task.

@@ -180,8 +180,8 @@ export class TestQueue {
     const name = nameOf(task)
     if (typeof run !== 'function')
       throw new AppError('CONFIG_INVALID', `the stub of ${name} must be a function`)
-    const { options = {}, takesFailure = false } = this.#rig.declared.find(name) ?? {}
-    this.#rig.stubs.set(name, { name, options, takesFailure, run })
+    const { options = {}, takesFailure = false, onFailure } = this.#rig.declared.find(name) ?? {}
+    this.#rig.stubs.set(name, { name, options, takesFailure, onFailure, run })
   }
 
   /** Drops the enqueued calls that were made with this `tx`, and returns their number. */

@@ -154,6 +154,7 @@ export async function startRig(
   const tasks: TaskRegistry = {
     find: (name) => stubs.get(name) ?? taskApp.tasks.find(name),
     names: () => [...new Set([...stubs.keys(), ...taskApp.tasks.names()])].toSorted(),
+    watch: (onTask) => taskApp.tasks.watch?.(onTask) ?? (() => {}),
   }
   // The worker has its own backend, so that the code under test may call `app.stop()`.
   const own = { tasks, ...(storesNothing ? {} : { backend: createBackend() }) }

@@ -113,7 +113,7 @@ it('fails instead of starting again when its journal is lost', async () => {
 
 it('stays at the broker while the store refuses new journals', async () => {
   const { flow, ran, journal, write, startWorker, pass } = await setup(({ note }) => note('a'))
-  journal.writeJournals = async (writes) => writes.map(() => ({ isAccepted: false }))
+  journal.writeJournals = async (writes) => writes.map(() => ({ isAccepted: false, entries: [] }))
   const { worker } = await startWorker()
   await flow.delay()
   await pass(1_000)

@@ -40,8 +40,8 @@ export class Patience {
     throw new Abandoned()
   }
 
-  /** The pause ends early when the worker gives up. */
-  pause(delayMs: number): Promise<void> {
+  /** The pause ends early when the worker gives up, or with the signal. */
+  pause(delayMs: number, signal?: AbortSignal): Promise<void> {
     if (this.isAbandoned) return Promise.resolve()
     return new Promise((resolve) => {
       const end = (): void => {
@@ -51,6 +51,7 @@ export class Patience {
       }
       const cancel = this.#clock.after(delayMs, end)
       this.#pauses.add(end)
+      signal?.addEventListener('abort', end)
     })
   }
 }

@@ -12,6 +12,7 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
+import { readErrorFields, type ErrorFields } from '../../durable/error-fields.ts'
 import { retriedMark, StepError } from '../../durable/step-protocol.ts'
 import { planHold, type KeyHold } from '../../limits/key-hold.ts'
 import type { RegisteredTask, TaskOptions } from './app/registered-task.ts'
@@ -21,7 +22,13 @@ import { Replaced, RetryRequested, type RetryOptions, type TaskContext } from '.
 
 export type HandlerOutcome =
   | { readonly kind: 'returned'; readonly value: TaskValue }
-  | { readonly kind: 'failed'; readonly failure: TaskFailure; readonly hold?: KeyHold }
+  | {
+      readonly kind: 'failed'
+      readonly failure: TaskFailure
+      readonly hold?: KeyHold
+      /** Only a task with `onFailure` needs them. */
+      readonly fields?: ErrorFields
+    }
   | {
       readonly kind: 'retry'
       readonly failure: TaskFailure | null
@@ -93,7 +100,9 @@ const isThenable = (value: unknown): value is PromiseLike<unknown> =>
 /** `retryFor` is user code too. If it throws, the task fails with its own error, and the traceback shows both. */
 function outcomeOfThrown(thrown: unknown, { task, context }: RunningHandler): HandlerOutcome {
   try {
-    return classifyThrown(thrown, task, context)
+    const outcome = classifyThrown(thrown, task, context)
+    if (outcome.kind !== 'failed' || task.onFailure === undefined) return outcome
+    return { ...outcome, fields: readErrorFields(thrown instanceof Retry ? thrown.cause : thrown) }
   } catch (second) {
     const { exception, traceback } = failureOf(thrown)
     const note = `While deciding whether to retry, another error occurred: ${tracebackOf(second) ?? 'unknown'}`
@@ -118,7 +127,8 @@ function classifyThrown(thrown: unknown, task: RegisteredTask, context: TaskCont
   const { signal } = context
   // An API that was given the signal may wrap its reason in an AbortError.
   const cause = signal.aborted && isAbortError(thrown) ? (signal.reason as unknown) : thrown
-  if ((cause instanceof Error && retriedMark in cause) || task.options.retryFor?.(cause) === true)
+  const mark = cause instanceof Error && retriedMark in cause ? cause[retriedMark] : undefined
+  if ((mark ?? task.options.retryFor?.(cause)) === true)
     return retried({ cause, ...backoffOf(task.options, request.retries) }, task, request.retries)
   return { kind: 'failed', failure: failureOf(cause) }
 }
@@ -158,7 +168,7 @@ function retried(asked: RetryOptions, task: RegisteredTask, retries: number): Ha
 }
 
 /** When an automatic retry is due. Without a backoff it has the default delay, as any retry that does not say when. */
-function backoffOf(options: TaskOptions, retries: number): RetryOptions {
+export function backoffOf(options: TaskOptions, retries: number): RetryOptions {
   const { retryBackoff = false, retryBackoffMax = defaultBackoffMaxS, retryJitter = true } = options
   if (retryBackoff === false) return {}
   const ceiling = Math.max(0, Math.min(retryBackoffMax, retryBackoff * 2 ** retries))

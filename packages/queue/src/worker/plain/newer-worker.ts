@@ -1,4 +1,5 @@
 /** During a rolling deploy, a call that this worker does not know or accept may be meant for the next version. */
+import { hasWaited } from '../../durable/left-calls.ts'
 import type { PlainTask } from './plain-task.ts'
 import type { TaskEnd } from './settling/settlement.ts'
 import type { StepDeps } from './settling/step-runner.ts'
@@ -8,6 +9,8 @@ const sinceHeader = 'celeriac_unknown_since'
 const pauseMs = 5_000
 
 export function mayNeedNewerWorker({ task, call }: PlainTask, end: TaskEnd): boolean {
+  // A durable call that has waited has had this wait in its journal.
+  if (hasWaited(call)) return false
   if (end.kind === 'refused') return end.reason === 'unknown'
   if (end.kind !== 'failed') return false
   // The handler may throw the same errors itself, after it has done some work.

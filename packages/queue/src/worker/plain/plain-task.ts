@@ -31,6 +31,10 @@ export class PlainTask extends ReceivedTask {
   isQuarantined = false
   /** Null for a task without limits across the fleet. */
   limited: TaskLimitState | null = null
+  /** This worker leaves the durable call to other code, with this header. */
+  left: string | null = null
+  /** It has not run, and gets the outcome of the unique or debounced call that has. */
+  isMerged = false
   /** Its outcome comes from another run, and may repeat secrets that its own arguments do not hold. */
   hasPrivateOutcome = false
   /** A delayed copy was sent in its place. That copy can arrive before the broker has confirmed it. */

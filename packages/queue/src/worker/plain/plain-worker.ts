@@ -261,6 +261,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     if (isExpired(call, clock) && !StoredCall.of(delivery)?.note.replaced)
       return this.#refuseCall(delivery, call, 'expired')
     const task = this.tasks.find(call.task)
+    if (this.durable?.awaitsOtherCode(task, call, delivery)) return this.#leave(this.durable, delivery, call)
     if (task === null) return this.#refuseCall(delivery, call, 'unknown')
     const received = this.held.hold(delivery, call, task, key)
     // A stored call has been through all of the following before.
@@ -317,9 +318,14 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     )
   }
 
-  /** A call that is refused on arrival is held under a task without options, which never runs. */
   #refuseCall(delivery: Delivery, call: TaskCall, reason: RefusalReason): void {
-    this.refuse(this.held.hold(delivery, call, { name: call.task, options: {}, run: () => null }), reason)
+    this.refuse(this.held.holdUnrun(delivery, call), reason)
+  }
+
+  #leave(durable: DurableCalls, delivery: Delivery, call: TaskCall): void {
+    const received = this.held.holdUnrun(delivery, call)
+    this.held.withdraw(received)
+    this.track(durable.leave(received).then((end) => new TaskRun(received, this.#deps).settle(end)))
   }
 
   /** Lets in a task that is due, as soon as its rate limit allows. */

@@ -1,5 +1,6 @@
 import {
   addToChord,
+  exceptionOf,
   exceptionRepr,
   planApply,
   pythonRepr,
@@ -26,6 +27,7 @@ import { failureOf } from './handler-outcome.ts'
 import type { TaskOutcome } from './metrics.ts'
 import { mayNeedNewerWorker, waitForNewerWorker } from './newer-worker.ts'
 import type { PlainTask } from './plain-task.ts'
+import { runFailureHook } from './settling/failure-hook.ts'
 import { hideFailure } from './settling/sensitive-steps.ts'
 import {
   endedTask,
@@ -162,6 +164,7 @@ export class TaskRun implements JobHost {
         await endReplacedCalls(received, settlement, end, this.#deps)
         await steps.tell(settlement.steps)
       }
+      if (received.task.onFailure !== undefined) await this.#runHook(settlement, end)
       const recording = this.#record(settlement, end)
       if (recording !== undefined) await recording
       if (end.kind === 'rejected' && settlement.acknowledgement === 'requeue')
@@ -184,6 +187,13 @@ export class TaskRun implements JobHost {
       this.#span?.end({ error: isReturned ? undefined : errorTypeOf(err) })
       this.#deps.onEnded(received, last.outcome)
     }
+  }
+
+  async #runHook({ outcome, failure }: Omit<Settlement, 'steps'>, end?: TaskEnd): Promise<void> {
+    const { call, queue, isMerged } = this.#received
+    if (!failure || isMerged || (outcome !== 'failed' && outcome !== 'rejected')) return
+    const fields = end?.kind === 'failed' ? end.fields : undefined
+    await runFailureHook({ call, queue, failure, fields, isSensitive: this.#isSensitive }, this.#deps)
   }
 
   /** The result, the history and the events of this id belong to the call that has replaced this one. */
@@ -216,6 +226,11 @@ export class TaskRun implements JobHost {
       ).steps
       await (this.#tracer?.resume(this.#received.call.headers, () => steps.tell(marked)) ??
         steps.tell(marked))
+      if (meta.status === 'FAILURE' && this.#received.returns > 0)
+        await this.#runHook({
+          outcome: 'failed',
+          failure: { exception: exceptionOf(meta), traceback: meta.traceback },
+        })
       await history.recordStoredEnd(this.#received, meta)
       return 'ack'
     } catch (error) {

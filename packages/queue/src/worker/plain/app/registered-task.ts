@@ -1,10 +1,19 @@
-import type { TaskObject, TaskValue } from '@celeriac/celery'
+import type { TaskCall, TaskError, TaskObject, TaskValue } from '@celeriac/celery'
+import type { KeptInput } from '../../../durable/step-protocol.ts'
 import type { HistoryOptions } from '../../../history/history-options.ts'
 import type { TaskSchedule } from '../../../schedules/task-schedule.ts'
 import type { TaskContext } from './task-context.ts'
 
 /** Where handlers run. `inline`: in the worker's own event loop; the others can be killed. */
 export type Isolation = 'inline' | 'thread' | 'process'
+
+/** The classes of errors, or a test. */
+export type ErrorFilter =
+  | readonly (abstract new (...args: never[]) => Error)[]
+  | ((error: unknown) => boolean)
+
+export const toErrorTest = (filter: ErrorFilter): ((error: unknown) => boolean) =>
+  typeof filter === 'function' ? filter : (error) => filter.some((each) => error instanceof each)
 
 /** How a worker treats a task. Times are seconds. */
 export interface TaskOptions {
@@ -51,10 +60,16 @@ export interface TaskOptions {
 export interface RegisteredTask {
   /** Tells whether the handler would be called with these arguments. */
   accepts?(args: readonly TaskValue[], kwargs: TaskObject): boolean
+  /** Changes with the source of the handler and the shape of the schema, or with the declared limits. */
+  fingerprint?(part?: 'limits'): string
   readonly name: string
   readonly options: TaskOptions
   /** As an errback: called with `(request, exception, traceback)` where the task failed, not published. */
   readonly takesFailure?: boolean
+  /** Reads the arguments, with the input that a durable call has kept, and runs the task's `onFailure`. */
+  readonly onFailure?:
+    | ((call: TaskCall, kept: KeptInput | undefined, error: TaskError, context: TaskContext) => unknown)
+    | undefined
   /** Names the positional arguments, so that the history can redact them. */
   readonly parameterNames?: readonly string[]
   /**
@@ -68,4 +83,6 @@ export interface TaskRegistry {
   find(name: string): RegisteredTask | null
   /** Sorted. */
   names(): readonly string[]
+  /** Reports each task that is declared later, until the returned function is called. */
+  watch?(onTask: (name: string) => void): () => void
 }

@@ -9,6 +9,7 @@ import {
 import type { AppError, Delivery } from '@celeriac/core'
 import { identifyReceived } from '../../../identity/identify-calls.ts'
 import { failureOf } from '../handler-outcome.ts'
+import { runFailureHook } from './failure-hook.ts'
 import { StepRunner, type StepDeps } from './step-runner.ts'
 
 /** Fails a call whose message is about to be parked, so that its caller and its chord stop waiting. Never rejects. */
@@ -17,13 +18,16 @@ export async function failParked(delivery: Delivery, error: AppError, deps: Step
     const isPoison = error.code === 'TASK_WORKER_LOST'
     const call = isPoison ? decodeTaskCall(delivery, deps.app.codec) : callOfHeaders(delivery, error)
     if (call === null) return
-    const steps = new StepRunner(deps, identifyReceived(call, delivery.body), delivery.queue)
+    const identified = identifyReceived(call, delivery.body)
+    const steps = new StepRunner(deps, identified, delivery.queue)
     const storesResult = !call.ignoreResult && deps.tasks.find(call.task)?.options.ignoreResult !== true
     const ended = { call, children: [], storesResult, priority: null }
     const cause = isPoison ? new WorkerLostError(['the call was delivered too often, and is parked']) : error
-    await steps.tell(
-      afterFailure(ended, { ...failureOf(cause), traceback: null }, steps.context, steps.isInline),
-    )
+    const failure = { ...failureOf(cause), traceback: null }
+    await steps.tell(afterFailure(ended, failure, steps.context, steps.isInline))
+    const isSensitive = call.argsrepr === '(...)' || deps.tasks.find(call.task)?.options.sensitive === true
+    if (isPoison)
+      await runFailureHook({ call: identified, queue: delivery.queue, failure, isSensitive }, deps)
   } catch (err) {
     deps.logger.warn({ err, task_id: delivery.correlationId }, 'a parked call has no result')
   }

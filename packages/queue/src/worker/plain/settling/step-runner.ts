@@ -35,6 +35,7 @@ import { runAsCurrentTask } from '../app/current-task.ts'
 import type { DelayedReturn } from '../waiting/delayed-return.ts'
 import { keyOf } from '../plain-task.ts'
 import type { TaskRegistry } from '../app/registered-task.ts'
+import type { TaskContext } from '../app/task-context.ts'
 import type { ResultWriter } from './result-writer.ts'
 import { chordMarker, markSensitive } from './sensitive-steps.ts'
 import type { TaskApp } from '../app/task-app.ts'
@@ -262,23 +263,29 @@ export class StepRunner {
     }
   }
 
-  /** An errback of this process gets `(request, exception, traceback)` before its own arguments. A failure is only logged. */
-  async #callErrback(step: Extract<CanvasStep, { kind: 'call_errback' }>): Promise<void> {
-    const { errback, taskId, exception, traceback } = step
-    const { tasks, logger, worker } = this.#deps
-    const call = this.#call
+  /** Makes the context of code that runs in this worker after the task has failed. */
+  createCallbackContext(task: string, taskId: string, signal: JobSignal): TaskContext {
+    const { logger, worker } = this.#deps
     const refuse = (): Promise<never> =>
       Promise.reject(new AppError('TASK_CANVAS_INVALID', 'an errback has neither a state nor a chord'))
     const host: JobHost = {
-      logger: logger.child({ task: errback.task, task_id: taskId }),
+      logger: logger.child({ task, task_id: taskId }),
       updateState: refuse,
       addToChord: refuse,
       apply: async (signature, options) =>
         this.carryOut(planApply(signature, { options }, this.handlerContext)),
     }
     const deliveryInfo = { exchange: '', routingKey: this.#queue, queue: this.#queue }
-    const request = { ...call, hostname: worker, redelivered: false, deliveryInfo }
-    const context = jobContext(request, host, new JobSignal())
+    const request = { ...this.#call, hostname: worker, redelivered: false, deliveryInfo }
+    return jobContext(request, host, signal)
+  }
+
+  /** An errback of this process gets `(request, exception, traceback)` before its own arguments. A failure is only logged. */
+  async #callErrback(step: Extract<CanvasStep, { kind: 'call_errback' }>): Promise<void> {
+    const { errback, taskId, exception, traceback } = step
+    const { tasks } = this.#deps
+    const call = this.#call
+    const context = this.createCallbackContext(errback.task, taskId, new JobSignal())
     const failed = { id: taskId, task: call.task, root_id: call.rootId, parent_id: call.parentId }
     const args = errback.immutable ? errback.args : [failed, { ...exception }, traceback, ...errback.args]
     try {
@@ -286,7 +293,7 @@ export class StepRunner {
       if (task !== null)
         await runAsCurrentTask({ task, context }, () => task.run(args, errback.kwargs, context))
     } catch (err) {
-      host.logger.error(step.isSensitive ? { exc_type: errorTypeOf(err) } : { err }, 'an errback failed')
+      context.logger.error(step.isSensitive ? { exc_type: errorTypeOf(err) } : { err }, 'an errback failed')
     }
   }
 }

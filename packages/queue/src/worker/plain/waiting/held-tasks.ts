@@ -66,6 +66,11 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
     return this.add(new PlainTask(call, task, delivery, this.#worker, key))
   }
 
+  /** A call that does not run here is held under a task without options. */
+  holdUnrun(delivery: Delivery, call: TaskCall): PlainTask {
+    return this.hold(delivery, call, { name: call.task, options: {}, run: () => null })
+  }
+
   remember({ key, queue, call }: PlainTask): void {
     this.ends.set(key, { queue, identity: call.headers[callHeader] })
   }

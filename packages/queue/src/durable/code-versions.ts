@@ -1,0 +1,37 @@
+/** Tells newer code from older. The store lists the versions of each durable task in the order in which workers first had them. */
+import { AppError } from '@celeriac/core'
+import type { RegisteredTask } from '../worker/plain/app/registered-task.ts'
+import type { AppJournal } from '../journal/app-journal.ts'
+import { dayMs, digest } from './journal-records.ts'
+
+const keepMs = 400 * dayMs
+
+export class CodeVersions {
+  readonly #journal: AppJournal
+  readonly #known = new WeakMap<RegisteredTask, Promise<number>>()
+
+  constructor(journal: AppJournal) {
+    this.#journal = journal
+  }
+
+  /** Newer code has a higher number. Only the first call for a task asks the store. @throws what the store throws */
+  find(task: RegisteredTask): Promise<number> {
+    const known = this.#known.get(task)
+    if (known !== undefined) return known
+    const registered = this.#register(task)
+    this.#known.set(task, registered)
+    registered.catch(() => this.#known.delete(task))
+    return registered
+  }
+
+  async #register(task: RegisteredTask): Promise<number> {
+    const own = { name: task.fingerprint?.() ?? 'stub', value: '' }
+    const write = { key: `code:${digest(task.name)}`, run: 'code', entries: [own], keepMs }
+    const { entries } = await this.#journal.write({ ...write, action: 'open' })
+    // The time keeps the numbers growing if the list is lost, and the position orders versions of one instant.
+    const position = entries.findIndex(({ name }) => name === own.name)
+    const { at } = entries[position] ?? {}
+    if (at === undefined) throw new AppError('STORE_UNAVAILABLE', 'Redis is full; raise maxmemory')
+    return at + position
+  }
+}

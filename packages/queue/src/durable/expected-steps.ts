@@ -1,0 +1,79 @@
+/**
+ * Finds out whether a handler fits its journal. The same code asks for the same steps again, so a recorded step that it
+ * does not ask for shows other code. Two things break that rule without a change: I/O outside steps, after which steps are
+ * asked for at any time, and a retry, which may take another branch.
+ */
+import type { RunNotes, RunStart } from './step-protocol.ts'
+
+export class ExpectedSteps {
+  /** The handler has just started or got an outcome, so what it does now follows from the journal alone. */
+  isAnswering = true
+  /** The positions of the expected steps that the handler has not asked for, lowest first. */
+  readonly #missing = new Map<string, number>()
+  readonly #asked: string[] = []
+  /** The number of steps that had been asked for when each failure reached the handler. */
+  readonly #failedAt = new Map<string, number>()
+  #forkedAt = Infinity
+  #furthest = -1
+  #looseness: 'none' | 'new' | 'noted' = 'none'
+  #hasOneVersion = false
+  #isHandover = false
+  #hasEndedInAnswer = false
+
+  begin({ expected, isLoose, hasOneVersion, isHandover }: RunStart): void {
+    for (const [position, name] of expected.entries()) this.#missing.set(name, position)
+    this.#looseness = isLoose ? 'noted' : 'none'
+    this.#hasOneVersion = hasOneVersion
+    this.#isHandover = isHandover
+  }
+
+  noteAsked(name: string): void {
+    if (!this.isAnswering) this.noteFork()
+    if (!this.isAnswering && this.#looseness === 'none') this.#looseness = 'new'
+    this.#asked.push(name)
+    this.#furthest = Math.max(this.#furthest, this.#missing.get(name) ?? -1)
+    this.#missing.delete(name)
+  }
+
+  noteFailed(name: string): void {
+    this.#failedAt.set(name, this.#asked.length)
+  }
+
+  /** The next attempt may take another branch from here. */
+  noteFork(): void {
+    this.#forkedAt = Math.min(this.#forkedAt, this.#asked.length)
+  }
+
+  noteEnded(): void {
+    this.#hasEndedInAnswer = this.isAnswering
+  }
+
+  /** Once newer code has added its steps, the journal's order is no longer that of any handler. */
+  get mayBeSkipped(): boolean {
+    return this.#missing.size > 0 && (this.#hasOneVersion || this.#isHandover) && this.#looseness === 'none'
+  }
+
+  /** Call it only when the handler has got every outcome that it has asked for. */
+  isMissingAt(moment: 'step' | 'wait' | 'error' | 'success'): boolean {
+    const [first] = this.#missing.values()
+    if (first === undefined) return false
+    if (moment === 'success' || (moment === 'wait' && this.#hasOneVersion && this.mayBeSkipped)) return true
+    // An error after I/O outside steps can come at any point of a replay.
+    if (moment === 'error' && this.#hasEndedInAnswer && this.#looseness === 'none') return true
+    return this.mayBeSkipped && first < this.#furthest
+  }
+
+  /** Lists the steps that a retry may not ask for, if it runs the `failed` ones again. */
+  listOptional(failed: readonly string[]): readonly string[] {
+    return this.#asked.slice(
+      Math.min(this.#forkedAt, ...failed.map((name) => this.#failedAt.get(name) ?? Infinity)),
+    )
+  }
+
+  /** Gives undefined if there is nothing to record. */
+  takeNotes({ running = [], optional = [] }: RunNotes = {}): RunNotes | undefined {
+    const isLoose = this.#looseness === 'new'
+    if (isLoose) this.#looseness = 'noted'
+    return isLoose || running.length + optional.length > 0 ? { running, optional, isLoose } : undefined
+  }
+}

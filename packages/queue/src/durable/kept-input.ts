@@ -1,0 +1,146 @@
+/**
+ * The input of a durable call, as its schema first accepted it. The message has the arguments as they were sent, so the
+ * journal keeps only what the schema has made of them. A field is parsed again only if it holds a class instance, or if a
+ * deploy has changed its shape.
+ */
+import { decodeJson, encodeJson, wordsOf, type TaskObject, type TaskValue } from '@celeriac/celery'
+import type { z } from 'zod'
+import type { Parameters, TaskSchema } from '../app/parameters.ts'
+import { parseWireValues } from '../app/wire-values.ts'
+import { digest } from './journal-records.ts'
+import type { KeptInput } from './step-protocol.ts'
+import { applyChanges, fieldOf, findChanges, isPlain, opaque } from './value-changes.ts'
+
+type Fields = Record<string, unknown>
+
+export interface RestoredInput {
+  /** A list for a tuple, and an object for an object. It lacks the fields that have a problem. */
+  readonly value: object
+  readonly problems: readonly { readonly path: string; readonly message: string }[]
+  /** The schema has changed since the input was kept. */
+  readonly isChanged: boolean
+}
+
+const innerKeys = 'items rest catchall element innerType in out options left right valueType'.split(' ')
+const knownShapes = new WeakMap<z.ZodType, string>()
+
+/** Refinements and the values of defaults are no part of a shape. */
+export function digestShape(schema: z.ZodType): string {
+  const seen = new Set<unknown>()
+  const describe = (part: z.ZodType): unknown => {
+    if (seen.has(part)) return null
+    seen.add(part)
+    const def = part._zod.def as unknown as Fields
+    const shape = (def['shape'] ?? {}) as Fields
+    const inner = [...Object.values(shape), ...innerKeys.flatMap((key) => def[key] ?? [])] as z.ZodType[]
+    return [def['type'], Object.keys(shape), inner.map(describe)]
+  }
+  const shape = knownShapes.get(schema) ?? digest(JSON.stringify(describe(schema))).slice(0, 8)
+  knownShapes.set(schema, shape)
+  return shape
+}
+
+/** The arguments of one call. Make it before they are parsed, because a transform may change them in place. */
+export class CallInput {
+  readonly digest: string
+  readonly #schema: TaskSchema
+  readonly #parameters: Parameters
+  readonly #text: string
+
+  constructor(schema: TaskSchema, parameters: Parameters, args: readonly TaskValue[], kwargs: TaskObject) {
+    this.#schema = schema
+    this.#parameters = parameters
+    this.#text = encodeJson([args, kwargs], { nonFinite: 'write' })
+    this.digest = digest(this.#text)
+  }
+
+  /** The fields that only `before` has stay, for the code that a rollback brings back. */
+  keep(value: object, before?: KeptInput): KeptInput {
+    const names = before?.names ?? this.#parameters.named.map(({ name }) => name)
+    const sent = this.#bind(names)
+    const fields = this.#listFields(sent).map(([key, schema]) => {
+      const changes = findChanges(fieldOf(sent, key), fieldOf(value, key))
+      return [key, { shape: digestShape(schema), ...(changes.length > 0 && { changes }) }] as const
+    })
+    return { digest: this.digest, names, fields: { ...before?.fields, ...Object.fromEntries(fields) } }
+  }
+
+  /** Without `kept`, it reads arguments that were once accepted: it drops unknown fields, and no refinement fails unless `isStrict`. */
+  restore(kept?: KeptInput, isStrict = false): RestoredInput {
+    const names = kept?.names ?? this.#parameters.named.map(({ name }) => name)
+    const sent = this.#bind(names)
+    let copy: Fields | undefined
+    const entries: [string, unknown][] = []
+    const problems: { path: string; message: string }[] = []
+    let isChanged = false
+    for (const [key, schema] of this.#listFields(sent)) {
+      const { shape, changes = [] } = (fieldOf(kept?.fields, key) ?? {}) as Partial<
+        KeptInput['fields'][string]
+      >
+      const isWhole = shape !== undefined && !changes.some(([, kind]) => kind === 'opaque')
+      const isSame = shape === digestShape(schema)
+      const parsed =
+        isSame && isWhole ? null : parseAgain(schema, fieldOf((copy ??= this.#bind(names)), key), isStrict)
+      const value = shape === undefined ? undefined : applyChanges(fieldOf(sent, key), changes)
+      isChanged ||= !isSame
+      if (parsed !== null && 'data' in parsed) entries.push([key, merge(value, parsed.data)])
+      else if (parsed === null || (isWhole && !parsed.isOtherType)) entries.push([key, value])
+      else problems.push({ path: key, message: parsed.message })
+    }
+    const present = entries.filter(([, value]) => value !== undefined)
+    const value = Object.fromEntries(present)
+    return { value: this.#parameters.isTuple ? Object.assign([], value) : value, problems, isChanged }
+  }
+
+  /** Gives a new copy of the arguments, by name or for a tuple by position. */
+  #bind(names: readonly string[]): Fields {
+    const [args, kwargs] = decodeJson(this.#text) as [TaskValue[], TaskObject]
+    if (!this.#parameters.isTuple)
+      return {
+        ...Object.fromEntries(names.slice(0, args.length).map((name, at) => [name, args[at]])),
+        ...kwargs,
+      }
+    const named = names.flatMap((name, at) => (Object.hasOwn(kwargs, name) ? [[at, kwargs[name]]] : []))
+    return Object.fromEntries([...args.entries(), ...named]) as Fields
+  }
+
+  #listFields(sent: Fields): readonly (readonly [string, z.ZodType])[] {
+    const { def } = this.#schema
+    const [declared, more] = 'items' in def ? [def.items, def.rest] : [def.shape, def.catchall]
+    const takesMore = this.#parameters.takesMoreArgs || this.#parameters.takesMoreKwargs
+    const others = takesMore ? Object.keys(sent).filter((key) => !Object.hasOwn(declared, key)) : []
+    return [...Object.entries(declared), ...others.map((key) => [key, more])] as [string, z.ZodType][]
+  }
+}
+
+/** The checks come first, because they also trim values and choose between the branches of a union. */
+function parseAgain(
+  schema: z.ZodType,
+  sent: unknown,
+  isStrict: boolean,
+  skipChecks = false,
+): { readonly data: unknown } | { readonly message: string; readonly isOtherType: boolean } {
+  let problem
+  try {
+    const { data, error } = parseWireValues(schema, sent, { dropsUnknownKeys: true, skipChecks })
+    if (error === undefined) return { data }
+    const isOtherType = error.issues.some(({ code }) => code === 'invalid_type' || code === 'invalid_union')
+    const message = error.issues.map((issue) => [...issue.path, issue.message].join(': ')).join(', ')
+    problem = { message, isOtherType }
+  } catch (error) {
+    problem = { message: wordsOf(error), isOtherType: false }
+  }
+  return skipChecks || isStrict ? problem : parseAgain(schema, sent, false, true)
+}
+
+/** A kept value takes precedence, unless the schema now gives another type in its place. */
+function merge(kept: unknown, fresh: unknown): unknown {
+  if (kept === opaque || kept === undefined) return fresh
+  if (kept === null) return kept
+  if (fresh !== undefined && fresh !== null && Object.getPrototypeOf(kept) !== Object.getPrototypeOf(fresh))
+    return fresh
+  if (Array.isArray(kept)) return kept.map((item, index) => merge(item, fieldOf(fresh, index)))
+  if (!isPlain(kept)) return kept
+  const keys = Object.keys({ ...kept, ...(fresh as object) })
+  return Object.fromEntries(keys.map((key) => [key, merge(fieldOf(kept, key), fieldOf(fresh, key))]))
+}

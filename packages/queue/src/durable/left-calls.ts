@@ -1,0 +1,45 @@
+/**
+ * A run that finds the work of other code leaves its call in the journal, for a worker that has that code. The call falls due
+ * at the start of a round. Workers that have left a call look late in each round, so that any other worker takes it first.
+ */
+import type { TaskCall } from '@celeriac/celery'
+import type { TaskApp } from '../worker/plain/app/task-app.ts'
+import { journalKeyOf, waitedHeader } from './journal-records.ts'
+
+/** Holds the time since which workers have left the call, and its retries then. A run that goes on removes it. */
+export const leftHeader = 'celeriac_left'
+
+const defaultWaitMs = 600_000
+const roundMs = 2_000
+/** The other workers poll twice in this time. It begins early, because clocks are compared across a round trip. */
+const headStartMs = { before: 100, after: 500 }
+
+export const hasWaited = (call: TaskCall): boolean =>
+  call.headers[waitedHeader] !== undefined && call.headers[waitedHeader] === journalKeyOf(call)
+
+export interface LeftWait {
+  readonly header: string
+  readonly waitedMs: number
+  /** The call goes on when this is no longer positive. */
+  readonly leftMs: number
+}
+
+/** With `spansRetries`, a retry does not begin a new wait. */
+export function measureWait(call: TaskCall, app: TaskApp, now: number, spansRetries = false): LeftWait {
+  const text = call.headers[leftHeader]
+  const [noted = 0, retries] = typeof text === 'string' && hasWaited(call) ? text.split('/').map(Number) : []
+  const since = noted > 0 && (spansRetries || retries === call.retries) ? noted : now
+  const leftMs = since + (app.waitForNewerWorkerMs ?? defaultWaitMs) - now
+  return { header: `${since}/${call.retries}`, waitedMs: now - since, leftMs }
+}
+
+/** The offers get rarer, because after a rollback every waiting call is left. */
+export const findNextOffer = (storeNow: number, { waitedMs, leftMs }: LeftWait): number =>
+  Math.ceil((storeNow + Math.max(1, Math.min(waitedMs / 8, leftMs))) / roundMs) * roundMs
+
+/** The time that remains of the other workers' head start in this round. */
+export const findHeadStartMs = (storeNow: number): number =>
+  Math.max(0, headStartMs.before + headStartMs.after - ((storeNow + headStartMs.before) % roundMs))
+
+export const overruledWarning =
+  'no other worker has taken a durable call in time, so it goes on with code that does not fit its journal'
