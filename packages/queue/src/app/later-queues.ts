@@ -1,9 +1,17 @@
-import { isTaskObject, type PublishStep, type SignatureDict, type TaskValue } from '@celeriac/celery'
+import {
+  isTaskObject,
+  markTakesFailure,
+  nodeFromDict,
+  nodeToDict,
+  type PublishStep,
+  type SignatureDict,
+  type TaskValue,
+} from '@celeriac/celery'
 import type { DeclaredTasks } from './declared-tasks.ts'
 
 type Call = PublishStep['call']
 
-/** Writes the declared queue into each later step and callback, because the worker that sends it may not declare its task. */
+/** Writes the declared queue and `takesFailure` into each later step and callback, because the worker that sends it may not declare its task. */
 export function withLaterQueues(call: Call, tasks: DeclaredTasks): Call {
   const { chain, callbacks, errbacks, chord } = call
   if ((chain ?? callbacks ?? errbacks ?? chord) === null) return call
@@ -28,8 +36,10 @@ function placed(value: TaskValue, tasks: DeclaredTasks, isPlacedAbove = false): 
   for (const name of ['link', 'link_error', 'chord', 'chain'])
     if (options[name]) options[name] = placed(options[name], tasks)
   if (!value['subtask_type'] || !isTaskObject(value['kwargs'])) {
-    const queue = isPlaced ? undefined : tasks.find(value['task'])?.declared.queue
-    return { ...value, options: queue === undefined ? options : { ...options, queue } }
+    const { declared } = tasks.find(value['task']) ?? {}
+    const queue = isPlaced ? undefined : declared?.queue
+    const dict = { ...value, options: queue === undefined ? options : { ...options, queue } }
+    return declared?.takesFailure === true ? nodeToDict(markTakesFailure(nodeFromDict(dict))) : dict
   }
   const kwargs = { ...value['kwargs'] }
   for (const name of ['tasks', 'header', 'body'])

@@ -17,6 +17,7 @@ import {
   linkErrorWithHeader,
   markSettled,
   markTakesFailure,
+  takesFailure as isMarked,
   mergedOptions,
   nodeFromDict,
   nodeToDict,
@@ -110,7 +111,7 @@ export class Signature<in Args extends readonly unknown[] = readonly [], out Res
    */
   set(options: CallSettings): this {
     const settings = callSettings(options, this.#node.options.stamped_headers ?? [])
-    return this.#with(withOptions(this.#node, settings))
+    return this.#with(this.#keepMark(withOptions(this.#node, settings)))
   }
 
   /** With more arguments, before those it has, keyword arguments and options. */
@@ -119,7 +120,12 @@ export class Signature<in Args extends readonly unknown[] = readonly [], out Res
   ): AnySignature {
     const node = withArguments(this.#node, call.args ?? [], call.kwargs ?? {})
     const settings = callSettings(call.options ?? {}, node.options.stamped_headers ?? [])
-    return new Signature({ ...node, options: mergedOptions(node.options, settings) })
+    return new Signature(this.#keepMark({ ...node, options: mergedOptions(node.options, settings) }))
+  }
+
+  /** New headers replace the old ones, but an errback still takes the failure. */
+  #keepMark(node: Node): Node {
+    return isMarked(this.#node.options.headers) ? markTakesFailure(node) : node
   }
 
   /** Takes no arguments from its caller: in a chain it is called without the result of the step before. */

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
 import { afterFailure, type SignatureDict } from '@celeriac/celery'
+import { chain, chord, signature } from '@celeriac/tasks'
+import { z } from 'zod'
+import { limitedApp } from '../limits/limited-app.ts'
 import { aTaskCall } from '../../../celery/test/call/a-task-call.ts'
 import { countedIds } from './counted-ids.ts'
 
@@ -48,4 +51,31 @@ test('an error that is too long for a message is cut; of a traceback its end is 
     exception: { exc_type: 'ValueError', exc_message: `${'x'.repeat(16_384)}…` },
     traceback: `${'y'.repeat(16_381)}end`,
   })
+})
+
+test.each([
+  ['as it is', (_, hook) => ({ linkError: hook.s() })],
+  ['with headers of its own', (_, hook) => ({ linkError: hook.s().set({ headers: { tenant: 'a' } }) })],
+  ['by its name', (app) => ({ linkError: app.signature('hook') })],
+  ['on a chain', (_, hook) => chain(signature('ok'), signature('bad')).onError(hook.s())],
+  ['on a chord', (_, hook) => chord([signature('bad'), signature('ok')], signature('ok')).onError(hook.s())],
+])("another service's errback with takesFailure gets the error: %s", async (_how, link) => {
+  const { app: other, createApp, startWorker, pass, logs } = await limitedApp()
+  const heard: unknown[] = []
+  const own = await createApp()
+  const schema = z.tuple([z.any(), z.any(), z.any()])
+  const hook = own.task('hook', schema, ([, error]) => heard.push(error), {
+    takesFailure: true,
+    queue: 'own',
+  })
+  other.task('ok', z.tuple([]).rest(z.any()), () => 1)
+  other.task('bad', z.tuple([]).rest(z.any()), () => Promise.reject(new RangeError('no')))
+  await startWorker()
+  await own.worker({ queues: ['own'] })
+  const linked = link(own, hook)
+  await ('linkError' in linked && !('toJSON' in linked)
+    ? own.sendTask('bad', [], {}, linked)
+    : own.apply(linked))
+  await pass(2_000)
+  expect(JSON.stringify(heard), JSON.stringify(logs)).toContain('RangeError')
 })
