@@ -147,12 +147,12 @@ function chooseChildPools(
   { tasks, broker }: TaskApp,
   { module, isolation = 'inline' }: EmbeddedWorkerOptions,
   logger: Logger,
-): Pick<PlainTasksOptions, 'pools' | 'quarantine'> {
+): Pick<PlainTasksOptions, 'pools' | 'quarantine' | 'countsCrashes'> {
   const isolationOf = (name: string): string => tasks.find(name)?.options.isolation ?? isolation
   const isolated = tasks.names().filter((name) => isolationOf(name) !== 'inline')
   const isInMemory = broker?.url === 'memory://'
   if (isInMemory || module === undefined || !canSpawnChildren()) {
-    if (isolated.length === 0 && isolation === 'inline') return {}
+    if (isolated.length === 0 && isolation === 'inline') return { countsCrashes: !isInMemory }
     const remedy = isInMemory
       ? "those cannot reach memory://, so use isolation: 'inline', or RabbitMQ or Redis as the broker"
       : canSpawnChildren()

@@ -16,6 +16,8 @@ export interface PlainTasksOptions {
   readonly pools?: readonly TaskPool[]
   /** Where tasks run that may have killed a worker. @default they run like any other */
   readonly quarantine?: QuarantineOptions
+  /** Instead of a quarantine, it counts the returns of a classic queue and parks the task. @default false */
+  readonly countsCrashes?: boolean
   /** Tasks at a time. @default the worker's concurrency */
   readonly concurrency?: number
   /** The most tasks of each named queue at a time, within `concurrency`. @default any number */

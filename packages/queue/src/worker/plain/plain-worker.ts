@@ -1,6 +1,5 @@
-import { parkMalformed } from '@celeriac/broker'
 import { decodeTaskCall, type TaskCall } from '@celeriac/celery'
-import { AppError, type Delivery, type JsonObject } from '@celeriac/core'
+import type { AppError, Delivery, JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
 import { DurableCalls } from '../../durable/durable-calls.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
@@ -18,8 +17,8 @@ import { returnUnstarted } from '../delivery/redelivery.ts'
 import { RevokedStamps } from '../node/revoked-stamps.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
-import { InlinePool } from '../pool/inline-pool.ts'
 import type { TaskPool } from '../pool/task-pool.ts'
+import { WorkerPools } from '../pool/worker-pools.ts'
 import { Autoscaler } from './waiting/autoscaler.ts'
 import { withBuiltIns } from './app/built-in-tasks.ts'
 import { DelayedReturn } from './waiting/delayed-return.ts'
@@ -29,13 +28,16 @@ import { failParked } from './settling/parked-calls.ts'
 import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './waiting/postponed-tasks.ts'
-import { defaultDeliveryLimit, Quarantine } from './quarantine.ts'
+import { CrashCounter, isSuspect } from './crash-counter.ts'
+import { Quarantine } from './quarantine.ts'
+import { ReturnedCalls } from './returned-calls.ts'
 import { QueueSlots } from './waiting/queue-slots.ts'
 import { RateLimits } from './waiting/rate-limit.ts'
 import type { TaskRegistry } from './app/registered-task.ts'
 import { ResultWriter } from './settling/result-writer.ts'
 import type { RefusalReason, TaskEnd } from './settling/settlement.ts'
-import { TaskRun, type TaskRunDeps, type TimeLimits } from './task-run.ts'
+import { TaskRun, type TaskRunDeps } from './task-run.ts'
+import { findTimeLimits, type TimeLimits } from './time-limits.ts'
 
 export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
   readonly concurrency: number
@@ -68,9 +70,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   readonly timeLimits = new Map<string, TimeLimits>()
   readonly autoscaler =
     this.options.autoscale && new Autoscaler(this, this.options.clock, this.options.autoscale)
-  readonly #pools = new Map(
-    [new InlinePool(), ...(this.options.pools ?? [])].map((pool) => [pool.isolation, pool]),
-  )
+  readonly #pools = new WorkerPools(this.options)
   readonly #postponed = new PostponedTasks()
   readonly #quarantine =
     this.options.quarantine && new Quarantine(this.options.quarantine, this.options, this.options.app)
@@ -101,6 +101,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
         this.held.remember(received)
     },
   }
+  readonly #crashes = this.options.countsCrashes ? new CrashCounter(this.held, this.#deps) : undefined
+  readonly #returned = new ReturnedCalls(this.#deps, this.#quarantine, this.#crashes)
   readonly limiter: Limiter | undefined =
     this.options.app.limits &&
     new Limiter(this.options.app.limits, {
@@ -145,7 +147,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   get pids(): readonly number[] {
-    return [...this.#pools.values()].flatMap(({ children }) => children)
+    return this.#pools.all.flatMap(({ children }) => children)
   }
 
   /** The tasks that are not due, as Celery's `inspect scheduled` shows them: those held here and those sent back to wait. */
@@ -176,7 +178,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
 
   /** Ends the pools and the backend, once the worker is drained. */
   async close(): Promise<void> {
-    await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
+    await Promise.all(this.#pools.all.map((pool) => pool.stop()))
     await this.#quarantine?.stop()
     await this.limiter?.close()
     await this.revocations.stop()
@@ -192,7 +194,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   async resize(concurrency: number): Promise<void> {
     this.concurrency = Math.max(1, concurrency)
     this.pump()
-    await Promise.all([...this.#pools.values()].map((pool) => pool.resize(this.concurrency)))
+    await Promise.all(this.#pools.all.map((pool) => pool.resize(this.concurrency)))
     await this.adjusted()
   }
 
@@ -219,32 +221,20 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     // The key is built once, so that all lookups share its hash.
     const key = attemptOf(delivery, call)
     if (this.held.isRepeated(delivery, call, key)) return this.#onRepeated(delivery, call)
-    const quarantine = this.#quarantine
-    // A stored call was checked when it came from the broker.
-    const isReturned = delivery.redelivered && StoredCall.of(delivery)?.claim.returns !== 0
-    if (!isReturned || quarantine?.needsCopy(delivery, call) !== true)
-      return this.#accept(delivery, call, key)
+    const screened = this.#returned.screen(delivery, call)
+    if (screened === null) return this.#accept(delivery, call, key)
     this.track(
-      quarantine.rescue(delivery).then((isRescued) => {
-        if (isRescued) return
+      screened.then((isSettled) => {
+        if (isSettled) return
         if (this.isTaking) this.#accept(delivery, call, key)
         else this.giveBack(delivery)
       }),
     )
   }
 
-  /** The broker does not see the returns of a stored call, so its queue's delivery limit is applied here. */
   #receiveFromLimiter(delivery: Delivery): void {
-    const { app, broker, topology, logger } = this.options
-    const { deliveryLimit = defaultDeliveryLimit, deadLetter } =
-      app.queueDeclarations?.get(delivery.queue)?.queues?.[0] ?? {}
-    if ((StoredCall.of(delivery)?.claim.returns ?? 0) <= deliveryLimit) return this.receive(delivery)
-    const error = new AppError('TASK_WORKER_LOST', 'the message was delivered too often')
-    const park = async (): Promise<void> => {
-      if (deadLetter === undefined) await parkMalformed(broker, topology, delivery, error, logger)
-      else delivery.reject()
-    }
-    this.track(this.onPoison(delivery, error).then(park))
+    const parked = this.#returned.parkIfSpent(delivery)
+    return parked === null ? this.receive(delivery) : this.track(parked)
   }
 
   #onRepeated(delivery: Delivery, { task, id }: TaskCall): void {
@@ -293,9 +283,10 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     this.refuse(received, 'revoked')
   }
 
-  #start(received: PlainTask): void | Promise<void> {
+  #start(received: PlainTask, turn = this.#crashes?.awaitTurn(received)): void | Promise<void> {
+    if (turn) return turn.then(() => this.#start(received, null))
     if (received.returns === 0 && received.call.headers[resentHeader] !== true)
-      return this.#run(received, this.#poolFor(received))
+      return this.#run(received, this.#pools.find(received.task))
     return received.task.options.deduplicate === false
       ? this.#runAgain(received)
       : this.#runUnlessEnded(received)
@@ -341,7 +332,11 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   #enqueue(received: PlainTask): void {
-    if (this.limiter?.tryAdmit(received) !== true) this.reserve(received)
+    if (this.limiter?.tryAdmit(received) === true) return
+    if (this.#crashes === undefined || !isSuspect(received.deliveries[0])) return this.reserve(received)
+    // It runs alone, and must not wait for a slot behind the task that kills the worker.
+    received.state = 'active'
+    this.occupy(received)
   }
 
   async #postpone(received: PlainTask, waitMs: number, reason: 'eta' | 'rate_limit'): Promise<void> {
@@ -377,19 +372,12 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   #runAgain(received: PlainTask): void | Promise<void> {
-    const pool = this.#poolFor(received)
+    const pool = this.#pools.find(received.task)
     // Children do not know the built-in tasks.
     const canKillWorker = pool.isolation !== 'process' && this.options.app.tasks.find(received.name) !== null
     if (this.#quarantine === undefined || !canKillWorker || received.returns === 0)
       return this.#run(received, pool)
     return this.#quarantine.run(received, pool, (chosen) => this.#run(received, chosen))
-  }
-
-  #poolFor({ task }: PlainTask): TaskPool {
-    const { isolation = 'inline' } = this.options
-    const pool = this.#pools.get(task.options.isolation ?? isolation) ?? this.#pools.get(isolation)
-    if (pool === undefined) throw new TypeError('a worker has the pool of its isolation')
-    return pool
   }
 
   #run(received: PlainTask, pool: TaskPool): void | Promise<void> {
@@ -398,14 +386,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       this.free(received)
       return new TaskRun(received, this.#deps).settle({ kind: 'killed', reason: 'handed_back' })
     }
-    const { call, task } = received
-    const { timeLimit = null, softTimeLimit = null } = this.options
-    const set = this.timeLimits.get(task.name)
-    const hard = call.timelimit[0] ?? set?.hard ?? task.options.timeLimit ?? timeLimit
+    const limits = findTimeLimits(received, this.timeLimits.get(received.name), this.options)
     const inner = this.durable?.guard(received, pool) ?? pool
-    return new TaskRun(received, this.#deps).run(received.limited?.guard(inner, hard) ?? inner, {
-      hard,
-      soft: call.timelimit[1] ?? set?.soft ?? task.options.softTimeLimit ?? softTimeLimit,
-    })
+    return new TaskRun(received, this.#deps).run(received.limited?.guard(inner, limits.hard) ?? inner, limits)
   }
 }

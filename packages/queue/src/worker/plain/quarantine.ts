@@ -29,16 +29,54 @@ export interface QuarantineOptions {
 }
 
 /** Counts the redeliveries of a classic queue. */
-const crashesHeader = 'celeriac_crashes'
+export const crashesHeader = 'celeriac_crashes'
 /** A task returns with every other that its worker held, so one or two returns prove nothing. */
-const suspiciousReturns = 3
+export const suspiciousReturns = 3
 /** RabbitMQ 4 applies this limit to quorum queues that have none. */
 export const defaultDeliveryLimit = 20
 /** After this many rescues the delivery limit applies, in case a task kills workers even from a child process. */
 const mostRescues = 5
 const mostChildren = 4
 
-const markerName = (call: TaskCall): string => createHash('sha256').update(keyOf(call)).digest('hex')
+export const markerName = (call: TaskCall): string => createHash('sha256').update(keyOf(call)).digest('hex')
+
+/** Replaces the message with a copy, whose count starts at zero. Resolves with false if the broker did not take it. */
+export async function replaceWithCopy(
+  delivery: Delivery,
+  publisher: WorkerNode['publisher'],
+): Promise<boolean> {
+  const counted = delivery.deliveryCount > 0 ? rescuesHeader : crashesHeader
+  const copy = copyOf(delivery, {
+    [returnsHeader]: returnsOf(delivery, returnsHeader),
+    [counted]: notedReturns(delivery, counted) + 1,
+  })
+  if ((await publisher.send(copy)) !== 'confirmed') return false
+  delivery.ack()
+  return true
+}
+
+/** Stores a marker in the result backend, and tells whether it was there. An unreachable backend costs only the marker. */
+export async function markInBackend(
+  id: string,
+  backend: TaskApp['backend'],
+  logger: WorkerNode['logger'],
+): Promise<boolean> {
+  const meta = {
+    task_id: id,
+    status: 'STARTED',
+    result: null,
+    traceback: null,
+    children: [],
+    date_done: null,
+  }
+  try {
+    if ((await backend.find([id])).size > 0) return true
+    await backend.store([{ replyTo: null, meta }])
+  } catch (err) {
+    logger.debug({ err }, 'the marker of a redelivered task cannot be stored')
+  }
+  return false
+}
 
 export class Quarantine {
   readonly #options: QuarantineOptions
@@ -69,16 +107,8 @@ export class Quarantine {
     return delivery.deliveryCount >= limit && notedReturns(delivery, rescuesHeader) < mostRescues
   }
 
-  /** Replaces the message with a copy, whose count starts at zero. Resolves with false if the broker did not take it. */
-  async rescue(delivery: Delivery): Promise<boolean> {
-    const counted = delivery.deliveryCount > 0 ? rescuesHeader : crashesHeader
-    const copy = copyOf(delivery, {
-      [returnsHeader]: returnsOf(delivery, returnsHeader),
-      [counted]: notedReturns(delivery, counted) + 1,
-    })
-    if ((await this.#node.publisher.send(copy)) !== 'confirmed') return false
-    delivery.ack()
-    return true
+  rescue(delivery: Delivery): Promise<boolean> {
+    return replaceWithCopy(delivery, this.#node.publisher)
   }
 
   /** Runs a redelivered task: a suspect in a child process, any other in its usual pool. */
@@ -88,7 +118,7 @@ export class Quarantine {
     // The file may not outlive a container, and a classic queue does not count.
     const needsRecord =
       isSharedBackend(this.#app.backend) && task.deliveries.every(({ deliveryCount }) => deliveryCount === 0)
-    const wasStarted = needsRecord && (await this.#markInBackend(recordId))
+    const wasStarted = needsRecord && (await markInBackend(recordId, this.#app.backend, this.#node.logger))
     const isSuspect =
       (marker !== null && existsSync(marker)) ||
       wasStarted ||
@@ -156,26 +186,6 @@ export class Quarantine {
   #markerFile(name: string): string | null {
     const { directory } = this.#options
     return directory === null ? null : join(directory, name)
-  }
-
-  /** Stores a marker in the result backend, and tells whether it was there. An unreachable backend costs only the marker. */
-  async #markInBackend(id: string): Promise<boolean> {
-    const { backend } = this.#app
-    const meta = {
-      task_id: id,
-      status: 'STARTED',
-      result: null,
-      traceback: null,
-      children: [],
-      date_done: null,
-    }
-    try {
-      if ((await backend.find([id])).size > 0) return true
-      await backend.store([{ replyTo: null, meta }])
-    } catch (err) {
-      this.#node.logger.debug({ err }, 'the marker of a redelivered task cannot be stored')
-    }
-    return false
   }
 
   /** A read-only disk costs only the marker. */

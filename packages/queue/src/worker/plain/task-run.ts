@@ -39,6 +39,7 @@ import {
   type TaskEnd,
 } from './settling/settlement.ts'
 import { StepRunner, type StepDeps } from './settling/step-runner.ts'
+import type { TimeLimits } from './time-limits.ts'
 
 export interface TaskRunDeps extends StepDeps {
   readonly events: TaskEvents
@@ -49,12 +50,6 @@ export interface TaskRunDeps extends StepDeps {
   readonly park: (received: PlainTask) => Promise<void>
   /** The deliveries of the task are settled. */
   readonly onEnded: (received: PlainTask, outcome: TaskOutcome) => void
-}
-
-/** Both limits are in seconds. */
-export interface TimeLimits {
-  readonly hard: number | null
-  readonly soft: number | null
 }
 
 const failureFields = ({ exception, traceback }: TaskFailure): object => ({

@@ -34,9 +34,10 @@ export abstract class QueueSlots<
         ),
       ...this.listUnread(queue),
     ],
-    mindsRedelivery: ({ headers }) => {
-      const { app, quarantine } = this.options
+    mindsRedelivery: ({ headers, redelivered }) => {
+      const { app, quarantine, countsCrashes } = this.options
       const name = headers?.['task']
+      if (countsCrashes === true && (redelivered || !isSharedBackend(app.backend))) return true
       if (typeof name !== 'string' || (quarantine !== undefined && !isSharedBackend(app.backend))) return true
       return app.tasks.find(name)?.options.rejectOnWorkerLost === true
     },

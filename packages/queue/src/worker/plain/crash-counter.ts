@@ -1,0 +1,74 @@
+/**
+ * A classic queue redelivers a task that kills its workers for ever, and a worker without child processes cannot quarantine
+ * it. So copies count the returns. Every call that the worker held is counted too, so a suspect runs alone long before it
+ * reaches the limit, and other suspects wait at the broker meanwhile.
+ */
+import type { Delivery } from '@celeriac/core'
+import { StoredCall } from '../../limits/stored-call.ts'
+import { notedReturns } from '../delivery/redelivery.ts'
+import type { PlainTask } from './plain-task.ts'
+import { crashesHeader, suspiciousReturns } from './quarantine.ts'
+import type { StepDeps } from './settling/step-runner.ts'
+import type { HeldTasks } from './waiting/held-tasks.ts'
+
+const mostCrashes = 8
+const pollMs = 250
+const turnAwayMs = 2_000
+/** A suspect waits this long for running tasks, and then holds back new ones as long, because it may need one of them. */
+const aloneMs = 60_000
+
+export const isSuspect = (delivery: Delivery): boolean =>
+  notedReturns(delivery, crashesHeader) >= suspiciousReturns && StoredCall.of(delivery) === undefined
+
+/** Other queues and the limit store count by themselves. */
+export const isUncounted = (delivery: Delivery): boolean =>
+  delivery.redelivered && delivery.deliveryCount === 0 && StoredCall.of(delivery) === undefined
+
+export const hasCrashedTooOften = (delivery: Delivery): boolean =>
+  isUncounted(delivery) && notedReturns(delivery, crashesHeader) + 1 >= mostCrashes
+
+export class CrashCounter {
+  readonly #held: HeldTasks
+  readonly #deps: StepDeps
+  /** Resolves when other tasks may start again. */
+  #alone: Promise<void> | null = null
+
+  constructor(held: HeldTasks, deps: StepDeps) {
+    this.#held = held
+    this.#deps = deps
+  }
+
+  /** Sends a second suspect back, and resolves with false if the broker did not take it. Gives null for any other call. */
+  turnAway(delivery: Delivery): Promise<boolean> | null {
+    if (!isSuspect(delivery) || !this.#held.all().some(({ deliveries }) => isSuspect(deliveries[0])))
+      return null
+    return this.#deps.delays.send(delivery, turnAwayMs).then((report) => {
+      if (report === 'confirmed') delivery.ack()
+      return report === 'confirmed'
+    })
+  }
+
+  /** Gives null if the task may start at once. */
+  awaitTurn(task: PlainTask): Promise<void> | null {
+    if (this.#alone === null && !isSuspect(task.deliveries[0])) return null
+    return this.#alone?.then(async () => this.awaitTurn(task) ?? undefined) ?? this.#clear(task)
+  }
+
+  /** The first pause also lets the acknowledgements of other suspects reach the broker. */
+  #clear(task: PlainTask): Promise<void> {
+    const fields = { task: task.name, task_id: task.id }
+    this.#deps.logger.warn(fields, 'a task may have killed a worker; it runs alone')
+    const cleared = this.#pauseWhile(() => this.#held.all().some(({ startedAt }) => startedAt !== null))
+    this.#alone = cleared
+      .then(() => this.#pauseWhile(() => task.state === 'active'))
+      .then(() => void (this.#alone = null))
+    return cleared
+  }
+
+  async #pauseWhile(isBusy: () => boolean): Promise<void> {
+    const { clock, patience } = this.#deps
+    const until = clock.now() + aloneMs
+    do await patience.pause(pollMs)
+    while (isBusy() && clock.now() < until && !patience.isAbandoned)
+  }
+}
