@@ -6,7 +6,8 @@ import { z } from 'zod'
 import { mix, runWorkflow } from './workflow.mjs'
 
 const { APP_OPTIONS, EFFECT_LOG, VERSION } = process.env
-export const app = new Celeriac(JSON.parse(APP_OPTIONS))
+// The second version renames steps, and the test does not wait for a third.
+export const app = new Celeriac({ ...JSON.parse(APP_OPTIONS), waitForNewerWorker: 0 })
 
 const append = (line) => appendFileSync(EFFECT_LOG, `${JSON.stringify({ ...line, pid: process.pid })}\n`)
 

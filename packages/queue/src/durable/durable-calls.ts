@@ -22,7 +22,7 @@ import { DueFeed } from './due-feed.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { DurableRun } from './durable-run.ts'
 import { recordEnd } from './end-call.ts'
-import { journalPrefixOf, keptMs } from './journal-records.ts'
+import { hasRunBefore, journalPrefixOf, keptMs } from './journal-records.ts'
 import { hasWaited, measureWait, overruledWarning } from './left-calls.ts'
 
 const warningIntervalMs = 60_000
@@ -164,13 +164,14 @@ export class DurableCalls {
   /** Settles a call that does not run. One that has run before ends its journal and its children first. */
   async endUnrun(task: PlainTask, end: TaskEnd, settle: () => Promise<void>): Promise<void> {
     const deps = this.#deps
-    if (end.kind !== 'refused' || deps.tasks.find(task.name)?.options.durable !== true) return settle()
+    const isRetriable = end.kind === 'refused' || (end.kind === 'failed' && hasRunBefore(task.call, false))
+    if (!isRetriable || deps.tasks.find(task.name)?.options.durable !== true) return settle()
     const journal = new CallJournal(task, deps)
     const report = (err: unknown): void => {
       if (!(err instanceof Abandoned))
         deps.logger.warn(
           { err, task: task.name, task_id: task.id },
-          "a revoked call's journal was not closed",
+          'the journal of a call that did not run was not closed',
         )
     }
     const close = async (): Promise<void> => {

@@ -79,7 +79,7 @@ export interface DurableContext extends TaskContext {
   /** Runs `work` and records its value or error. Later runs of the handler get the record instead. */
   step<Value>(
     this: void,
-    name: [Stored<Awaited<Value>>] extends [Awaited<Value>] ? never : string,
+    name: unknown extends Value ? string : [Stored<Awaited<Value>>] extends [Awaited<Value>] ? never : string,
     work: (step: StepInfo) => Value,
     options?: StepOptions,
   ): Promise<Stored<Awaited<Value>>>

@@ -13,6 +13,7 @@ import { Lease } from '../limits/lease.ts'
 import { StoredCall } from '../limits/stored-call.ts'
 import { Abandoned } from '../worker/delivery/patience.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
+import { isArgumentsFailure } from '../worker/plain/newer-worker.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { Job, JobEnd, JobHost, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { CallJournal, TakenOver } from './call-journal.ts'
@@ -49,6 +50,7 @@ export class DurableRun {
   #state: 'new' | 'open' | 'unopened' | 'suspended' | 'left' | 'taken_over' | 'abandoned' = 'new'
   #failed: readonly string[] = []
   #caught: readonly string[] = []
+  #hasHandlerEnded = false
   #isOverruled = false
   #asking: Promise<unknown> = Promise.resolve()
   #hasEnded = false
@@ -172,6 +174,7 @@ export class DurableRun {
       return { steps: [] }
     }
     if (request.kind === 'end') {
+      this.#hasHandlerEnded = true
       this.#failed = request.failed
       const steps = request.unread.slice(0, 20).map((name) => journal.state.steps.get(name)?.label)
       if (steps.length > 0) host.logger.warn({ steps }, 'the handler no longer uses some recorded steps')
@@ -214,6 +217,7 @@ export class DurableRun {
       // Middleware or the schema has ended the call. The journal is opened all the same, so that a retry finds its steps.
       if (this.#state === 'new') await this.#open().catch(() => undefined)
       if (this.#state === 'left' && !isTerminated) return await this.#leave()
+      this.#task.isRefused = !this.#hasHandlerEnded && isArgumentsFailure(end)
       if (this.#journal.state.journalId === '') return end
       await recordEnd(this.#journal, this.#task, end, this.#failed, this.#deps)
       this.#keepMs = findKeepMs(this.#journal, end, this.#deps.clock.now())

@@ -2,11 +2,15 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 
-test('the compiler knows which arguments a partial signature still takes', () => {
+test('the compiler knows which arguments a partial signature still takes, and what a step gives back', () => {
   const compiler = join(import.meta.dirname, '../../../../node_modules/typescript/bin/tsc')
   const flags =
     '--ignoreConfig --strict --noEmit --skipLibCheck --target es2023 --module nodenext --types node'
-  const file = join(import.meta.dirname, 'partial-signatures.types.ts')
-  const compiled = spawnSync(process.execPath, [compiler, ...flags.split(' '), file], { encoding: 'utf8' })
+  const files = ['partial-signatures.types.ts', '../durable/step-values.types.ts'].map((name) =>
+    join(import.meta.dirname, name),
+  )
+  const compiled = spawnSync(process.execPath, [compiler, ...flags.split(' '), ...files], {
+    encoding: 'utf8',
+  })
   expect(compiled).toMatchObject({ stdout: '', status: 0 })
 })

@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { Celeriac, describeDurableCall } from '../../dist/index.js'
+import { eventKeyOf } from '../../dist/durable/events.js'
 import { openServers } from '../revocation/deployments.ts'
 import { declareTasks } from './pool-tasks.mjs'
 
@@ -27,4 +28,8 @@ it.each([
   await app.emit('go', new Date(5))
   await startWorker()
   expect(await result.get()).toEqual([0, new Date(5)])
+  await app.sendTask('crash', ['lost'])
+  await expect
+    .poll(async () => (await limits.journal.read(eventKeyOf('lost'))).entries[0]?.value)
+    .toContain(isolation === 'inline' ? 'Exception' : 'WorkerLostError')
 })

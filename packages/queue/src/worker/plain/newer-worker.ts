@@ -8,16 +8,15 @@ import type { StepDeps } from './settling/step-runner.ts'
 const sinceHeader = 'celeriac_unknown_since'
 const pauseMs = 5_000
 
+export const isArgumentsFailure = (end: TaskEnd): boolean =>
+  end.kind === 'failed' && ['TypeError', 'ValidationError'].includes(end.failure.exception.exc_type)
+
 export function mayNeedNewerWorker({ task, call }: PlainTask, end: TaskEnd): boolean {
   // A durable call that has waited has had this wait in its journal.
   if (hasWaited(call)) return false
   if (end.kind === 'refused') return end.reason === 'unknown'
-  if (end.kind !== 'failed') return false
   // The handler may throw the same errors itself, after it has done some work.
-  const { exc_type: type } = end.failure.exception
-  return (
-    (type === 'TypeError' || type === 'ValidationError') && task.accepts?.(call.args, call.kwargs) === false
-  )
+  return isArgumentsFailure(end) && task.accepts?.(call.args, call.kwargs) === false
 }
 
 /** Sends the call back to wait. Resolves with null if its time is over or it cannot wait, so that it has to fail. */

@@ -35,6 +35,8 @@ export class PlainTask extends ReceivedTask {
   left: string | null = null
   /** It has not run, and gets the outcome of the unique or debounced call that has. */
   isMerged = false
+  /** Its durable handler has not started, so its failure is no answer for its duplicates. */
+  isRefused = false
   /** Its outcome comes from another run, and may repeat secrets that its own arguments do not hold. */
   hasPrivateOutcome = false
   /** A delayed copy was sent in its place. That copy can arrive before the broker has confirmed it. */
