@@ -34,8 +34,8 @@ import { applyChanges, findCasts } from './value-changes.ts'
 export interface InputReader {
   readonly input: CallInput
   /** Parses the arguments as those of a new call. @throws TypeError, ArgumentsError */
-  parse(): object
-  explain(problems: RestoredInput['problems']): Error
+  readonly parse: () => object
+  readonly explain: (problems: RestoredInput['problems']) => Error
 }
 
 export interface DurableTask {

@@ -251,8 +251,9 @@ export class Replay {
 
   async #sync(): Promise<void> {
     const starts = this.#onConfirmed.splice(0)
-    const running = [...this.#unnoted.keys()]
-    this.#unnoted.clear()
+    const running: string[] = []
+    for (const [name, startedAt] of this.#unnoted)
+      if (performance.now() - startedAt >= slowMs && this.#unnoted.delete(name)) running.push(name)
     await this.#send({
       kind: 'sync',
       finished: this.#finished.splice(0),
