@@ -159,5 +159,5 @@ export type { EventHandlers, EventReceiver, EventReceiverOptions } from './event
 export type { UserControlCommand, WorkerInfo } from './worker/plain/app/task-app.ts'
 export type { TaskContext, TaskRequest } from './worker/plain/app/task-context.ts'
 export { describeDurableCall, type DurableCallDescription } from './durable/describe-call.ts'
-export type { DurableContext } from './durable/durable-context.ts'
+export type { DurableContext, StepOptions, Stored } from './durable/durable-context.ts'
 export { emitEvent } from './durable/events.ts'

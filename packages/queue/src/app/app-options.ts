@@ -176,7 +176,10 @@ const taskDefaults = z.strictObject({
   ...taskLimitSchemas,
 })
 
-const taskOptions = taskDefaults.extend({ schedule: taskScheduleSchema.optional() })
+const taskOptions = taskDefaults.extend({
+  schedule: taskScheduleSchema.optional(),
+  onFailure: z.custom(isFunction, 'a function is expected').optional(),
+})
 
 const positive = z.int().positive()
 

@@ -69,8 +69,10 @@ export class CallIntake {
     return verdict
   }
 
-  answer({ task, stored }: LimitedCall, { kind }: MergeLimit, outcome: Outcome): void {
+  answer({ task, stored, note }: LimitedCall, { kind }: MergeLimit, outcome: Outcome): void {
     if (stored !== undefined) stored.ending = { outcome: 'answered' }
+    // The call that ran gets its own outcome if its worker has died before the acknowledgement.
+    task.isMerged = task.returns === 0 || !('id' in outcome) || outcome.id !== note.id
     task.hasPrivateOutcome = outcome.isPrivate === true
     if (outcome.isDropped === true)
       this.#host.logger.warn(

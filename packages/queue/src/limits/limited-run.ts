@@ -140,7 +140,7 @@ export class LimitedRun implements LeaseListener {
         failure: failureOf(new WorkerLostError(['the lease of its limit was not renewed'])),
       }
     releaseLater(({ kind }) => kind === 'concurrency')
-    const ended = limits.merge && outcomeOf(end, task, limitS)
+    const ended = limits.merge && (task.isRefused ? null : outcomeOf(end, task, limitS))
     // A task that has rejected itself comes back as a copy, like a retry.
     const isRejected = end.kind === 'rejected' && finalFailure(end, task, limitS) === null
     const delayMs = end.kind === 'retry' ? retryDelayMs(end, this.#deps.clock.now()) : isRejected ? 0 : null

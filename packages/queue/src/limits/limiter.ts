@@ -3,6 +3,7 @@ import { WorkerLostError, type TaskCall } from '@celeriac/celery'
 import type { LineClaim, Delivery, Instant } from '@celeriac/core'
 import { ChurnMap, silentLogger, sleep } from '@celeriac/runtime'
 import type { ReplacedCall } from '../canvas/replaced-calls.ts'
+import { resolveKept } from '../durable/kept-limits.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { AppLimits } from './app-limits.ts'
@@ -157,7 +158,7 @@ export class Limiter {
     let call: LimitedCall
     try {
       const note = stored?.note ?? readNote(task.call)
-      const limits = withoutHeldKey(this.#limits.resolve(task.call, note.key), task)
+      const limits = withoutHeldKey(resolveKept(this.#limits, task, note), task)
       call = new LimitedCall(task, limits, note, stored, this.#host.broker.isLowPriorityFirst === true)
       if (
         stored !== undefined &&

@@ -23,7 +23,7 @@ export interface LimitedDeclaration {
   /** Binds the arguments to their parameters. */
   check(args: readonly TaskValue[], kwargs: TaskObject): unknown
   /** Parses the arguments as for the handler. */
-  read(args: readonly TaskValue[], kwargs: TaskObject): unknown
+  read(args: readonly TaskValue[], kwargs: TaskObject, isAccepted?: boolean): unknown
 }
 
 /** A limit that lets one call run on behalf of others. */
@@ -87,12 +87,12 @@ export const hasLimits = ({ unique, debounce, concurrency, rate }: TaskLimitOpti
  */
 export function resolveLimits(
   task: LimitedDeclaration,
-  { args, kwargs }: Pick<TaskCall, 'args' | 'kwargs'>,
+  { args, kwargs, isAccepted }: Pick<TaskCall, 'args' | 'kwargs'> & { readonly isAccepted?: boolean },
   prefix: string,
   heldKey?: string,
 ): CallLimits {
   const { unique, debounce } = task.declared
-  const parsed = task.read(args, kwargs) as never
+  const parsed = task.read(args, kwargs, isAccepted) as never
   // Parsed arguments may be class instances or hold random defaults, so the default key uses them as they were sent.
   const allArguments = (): unknown => sortKeys(task.check(args, kwargs))
 
