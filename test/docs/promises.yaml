@@ -685,8 +685,26 @@ pages:
         tests:
           - 'packages/queue/test/revocation/revoked-calls.test.ts > with %j, a replacement is still stored after two weeks: %s'
           - packages/queue/test/revocation/lasting-revocations.itest.ts > on %s, a replacement is deleted only after the delayed calls have had time to arrive
+      - says:
+          [
+            onFailure(args,
+            It runs after |,
+            The arguments are invalid,
+            It does not run for,
+            The error |,
+            It throws,
+            The worker dies |,
+            The failure is retried,
+          ]
+        tests:
+          - packages/queue/test/app/on-failure.test.ts
+          - packages/queue/test/durable/on-servers.itest.ts
+      - says: [Without a module]
+        tests:
+          - packages/queue/test/worker/plain/crash-counter.test.ts
       - says: [A call fails if its worker]
         tests:
+          - packages/queue/test/durable/changed-code.test.ts
           - packages/queue/test/testing/rolling-deploys.test.ts > a call with arguments of a newer version waits for it, and fails when its time is over
           - packages/queue/test/testing/rolling-deploys.test.ts > an unknown call runs once a worker declares its task
           - packages/queue/test/worker/plain/task-ends.test.ts > a task that no worker knows fails as NotRegistered
