@@ -1,7 +1,6 @@
 import { pathToFileURL } from 'node:url'
 import { useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect } from 'vitest'
-import { until } from '../support/until.ts'
 import { leaveDurableCalls } from './durable-calls.ts'
 import { hasEditions, placeModule, type Service, thisVersion, type Version } from './version.ts'
 

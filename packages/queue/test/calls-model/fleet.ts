@@ -15,6 +15,8 @@ export interface Event {
   readonly is: string
   readonly at: number
   readonly n?: number
+  readonly id?: string
+  readonly error?: string
   readonly [detail: string]: unknown
 }
 
