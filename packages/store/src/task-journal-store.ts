@@ -1,4 +1,4 @@
-import type { JournalContents, StoredFailure, TaskJournalStore } from '@celeriac/core'
+import type { FoundWaits, JournalContents, StoredFailure, TaskJournalStore } from '@celeriac/core'
 import { bindOperations } from './bind-operations.ts'
 import type { Database, Statement } from './database.ts'
 import { openUsable } from './migration/migrate.ts'
@@ -29,6 +29,15 @@ const findJournals: Statement = {
       select substr(key, length($1::text) + 1) from task_journals j
       where key >= $1 || $2::text and key < $1 || $2 || chr(127) and ${isKept} order by key
     ) as answer`,
+}
+
+const findWaits: Statement = {
+  name: '',
+  text: `
+    select substr(j.key, length($1::text) + 1) as key, substr(queue, length($1) + 1) as queue, due_ms as "dueAt", message
+    from task_journals j
+    where j.key >= $1 || $2::text and j.key < $1 || $2 || chr(127) and j.key > $1 || $3::text and j.queue is not null
+    order by j.key limit $4`,
 }
 
 const wakeJournals: Statement = {
@@ -111,6 +120,10 @@ export function createPgTaskJournalStore(options: PgDatabaseOptions, prefix: str
     writeJournals: (database, writes) => ask(database, writeJournals, scope, JSON.stringify(writes)),
     readJournals: (database, keys) => database.call<JournalContents>(readJournals, [scope, keys]),
     findJournals: (database, start) => ask(database, findJournals, scope, start),
+    findWaits: async (database, start, after, limit) => {
+      const waits = await database.call<FoundWaits['waits'][number]>(findWaits, [scope, start, after, limit])
+      return { waits, next: waits[limit - 1]?.key ?? null }
+    },
     wakeJournals: async (database, prefixes) => void (await database.call(wakeJournals, [scope, prefixes])),
     takeDueCalls: (database, queue, limit, leaseMs) =>
       ask(database, takeDueCalls, scope, queue, limit, leaseMs),

@@ -42,6 +42,9 @@ export const historyLimits = {
   steps: 50,
   stepChildren: 5,
   stepOutcome: 200,
+  /** A call has this many tags of this length. */
+  tags: 10,
+  tag: 128,
 } as const
 
 export { maskedValue, secretKeyPattern } from '@celeriac/core'
@@ -117,6 +120,8 @@ const recordSchema = z.object({
   /** Display text in Python's notation: masked, cut, and never read back. */
   args: value.nullish(),
   kwargs: value.nullish(),
+  /** An empty list overrides the tags of the caller's record. */
+  tags: list(text(historyLimits.tag), historyLimits.tags).nullish(),
   result: value.nullish(),
   exception_type: name.nullish(),
   exception_message: value.nullish(),

@@ -214,6 +214,7 @@ export const writtenInFull = {
       records: golden('task-history').batch.body.records.map((record) => ({
         ...record,
         retry_of: 'failed-call',
+        tags: ['customer:42'],
         steps: {
           at: record.at,
           count: 51,

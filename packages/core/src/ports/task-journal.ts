@@ -67,6 +67,13 @@ export interface DueCalls {
   readonly nextInMs: number | null
 }
 
+export interface FoundWaits {
+  /** In the order of their keys. */
+  readonly waits: readonly (Pick<JournalWait, 'queue' | 'dueAt' | 'message'> & { readonly key: string })[]
+  /** Pass it as `after` to go on. A page may be short or empty although more follow. */
+  readonly next: string | null
+}
+
 export interface WaitCounts {
   /** The calls that are not due. */
   readonly waiting: number
@@ -129,6 +136,8 @@ export interface TaskJournalStore extends TaskFailureList {
   readJournals(keys: readonly string[]): Promise<readonly JournalContents[]>
   /** Resolves with the keys that begin with the prefix. */
   findJournals(prefix: string): Promise<readonly string[]>
+  /** Reads the waiting calls whose keys begin with the prefix and come after `after`. */
+  findWaits(prefix: string, after: string, limit: number): Promise<FoundWaits>
   /** Makes the calls under these prefixes of keys due. For a call that is running, this applies to its next wait. */
   wakeJournals(prefixes: readonly string[]): Promise<void>
   /** The calls are due again after `leaseMs`, unless they are `resumed` by then. */

@@ -170,6 +170,7 @@ const taskDefaults = z.strictObject({
   deduplicate: flag,
   typing: flag,
   sensitive: flag,
+  tags: z.custom(isFunction, 'a function of the arguments is expected').optional(),
   history: historyOptionsSchema.optional(),
   takesFailure: flag,
   durable: flag,

@@ -1,5 +1,5 @@
 import { passingRefusalOf, refusalOf } from '@celeriac/broker'
-import { readIdentity, type CanvasStep, type PublishStep } from '@celeriac/celery'
+import { readIdentity, defined, type CanvasStep, type PublishStep } from '@celeriac/celery'
 import {
   AppError,
   backoffMs,
@@ -10,6 +10,7 @@ import {
 } from '@celeriac/core'
 import { activeTracer, tracePublishing } from '@celeriac/runtime'
 import { Destinations } from '../destinations.ts'
+import { queueOfMessage } from '../history/call-records.ts'
 import type { CallerHistory } from '../history/caller-history.ts'
 import { instanceOfMeta } from '../result/own-results.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
@@ -25,6 +26,8 @@ export interface CallPublisherOptions {
   readonly prefix: string
   readonly delayQueueType: QueueSpec['type']
   readonly tracksPending: boolean
+  /** A pending state holds the arguments, as the result will. */
+  readonly isExtended?: boolean
   readonly history?: CallerHistory
 }
 
@@ -109,10 +112,9 @@ export class CallPublisher {
     let waiting = messages
     if (waiting.some((message) => this.#destinations.isDelayed(message)))
       waiting = await Promise.all(waiting.map((message) => this.#destinations.prepareMessage(message)))
-    if (this.#options.tracksPending)
-      await this.#storePending(
-        steps.filter((_, index) => waiting[index]?.headers?.['ignore_result'] !== true),
-      )
+    const recording = this.#options.history?.records.addSent(steps, messages)
+    if (this.#options.tracksPending) await this.#storePending(steps, messages)
+    if (recording !== undefined) await recording
     for (let tries = 0; ; tries++) {
       const outcomes = await broker.publish(waiting)
       if (isProven()) return this.#options.history?.recordSent(steps, messages, sentAt)
@@ -131,24 +133,33 @@ export class CallPublisher {
   }
 
   /** This comes before the call is sent, because afterwards a worker may have stored a later state. */
-  async #storePending(steps: readonly PublishStep[]): Promise<void> {
-    const { backend } = this.#options
-    if (steps.length === 0) return
-    await backend.store(
-      steps.map(({ call: { id, replyTo, group, parentId } }) => ({
-        replyTo,
-        meta: {
-          task_id: id,
-          status: 'PENDING',
-          result: null,
-          traceback: null,
-          children: [],
-          date_done: null,
-          group_id: group,
-          parent_id: parentId,
-        },
-      })),
-    )
+  async #storePending(steps: readonly PublishStep[], messages: readonly OutgoingMessage[]): Promise<void> {
+    const { backend, prefix, isExtended } = this.#options
+    const results = steps.flatMap(({ call }, index) => {
+      const { id, replyTo, group, parentId, task, args, kwargs } = call
+      const message = messages[index] as OutgoingMessage
+      const { ignore_result: isIgnored, eta } = message.headers ?? {}
+      if (isIgnored === true) return []
+      const showsArguments = isExtended === true && message.headers?.['argsrepr'] !== '(...)'
+      const meta = {
+        task_id: id,
+        status: 'PENDING',
+        result: null,
+        traceback: null,
+        children: [],
+        date_done: null,
+        group_id: group,
+        parent_id: parentId,
+        ...defined({
+          name: task,
+          queue: queueOfMessage(message, prefix),
+          eta: typeof eta === 'string' ? eta : null,
+        }),
+        ...(showsArguments && { args, kwargs }),
+      }
+      return { replyTo, meta }
+    })
+    if (results.length > 0) await backend.store(results)
   }
 }
 

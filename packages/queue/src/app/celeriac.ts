@@ -11,6 +11,8 @@ import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '..
 import type { FailedCall, FailureFilter } from '../failures/failed-call.ts'
 import { addRetries, findRetryResult } from '../failures/retry/retry-marks.ts'
 import { AppLimits } from '../limits/app-limits.ts'
+import type { LookupDeps } from '../lookup/find-calls.ts'
+import type { FoundCall, WaitingFilter } from '../lookup/found-call.ts'
 import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/app/task-context.ts'
 import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import { checkOptions, checkTaskOptions, type CeleriacOptions } from './app-options.ts'
@@ -181,6 +183,21 @@ export class Celeriac {
     return new AsyncResult(taskId, this.#access)
   }
 
+  /**
+   * Reads the state, task, tags and arguments of the latest call with this id. It needs no scheduler.
+   * @throws AppError CONFIG_INVALID, BROKER_UNAVAILABLE, STORE_UNAVAILABLE
+   */
+  async findCall<Input = unknown>(taskId: string): Promise<FoundCall<Input>> {
+    const { findCall } = await import('../lookup/find-calls.ts')
+    return (await findCall(taskId, this.#lookupDeps)) as FoundCall<Input>
+  }
+
+  /** Lists the durable calls that wait in their journals, in no particular order. @throws AppError CONFIG_INVALID, STORE_UNAVAILABLE */
+  async *waiting(filter: WaitingFilter = {}): AsyncGenerator<FoundCall, void> {
+    const { listWaitingCalls } = await import('../lookup/find-calls.ts')
+    yield* listWaitingCalls(filter, this.#lookupDeps)
+  }
+
   /** Lists the calls that have failed and were not retried, by default newest first. @throws AppError CONFIG_INVALID, STORE_UNAVAILABLE */
   async *failures(filter: FailureFilter = {}): AsyncGenerator<FailedCall, void> {
     const { listFailedCalls } = await import('../failures/app-failures.ts')
@@ -297,6 +314,10 @@ export class Celeriac {
 
   get #options(): CeleriacOptions {
     return this.#connections.options
+  }
+
+  get #lookupDeps(): LookupDeps {
+    return { connections: this.#connections, tasks: this.#tasks, limits: this.#limits, control: this.control }
   }
 
   #configure(options: CeleriacOptions, substitutes: Substitutes | null): void {

@@ -39,6 +39,7 @@ export function toSummary(record: HistoryRecord): TaskCallSummaryView {
     source: 'record',
     args: record.args ?? null,
     kwargs: record.kwargs ?? null,
+    tags: record.tags ?? [],
     result: null,
     error: toError(record),
     root_id: record.root_id ?? null,
@@ -74,6 +75,7 @@ export function matchesFilter(record: HistoryRecord, filter: TaskCallFilter): bo
   return (
     exactFilters.every((name) => filter[name] === undefined || filter[name] === record[name]) &&
     (filter.state?.some((state) => state === record.state) ?? true) &&
+    (filter.tag === undefined || record.tags?.includes(filter.tag) === true) &&
     errorType === type &&
     has(`${type}: ${message}`, error) &&
     (record.id.startsWith(search) || has(record.name, search) || has(`${type}: ${message}`, search))

@@ -22,7 +22,14 @@ export const toStoredFailure = (record: FailureRecord, callKey: string): StoredF
 })
 
 /** `token` is the call's key, and `kept` some of its headers. A retry needs them also if the message was withheld. */
-export type FailureRecord = HistoryRecord & { readonly token?: string; readonly kept?: JsonObject }
+export type FailureRecord = HistoryRecord & {
+  readonly token?: string
+  readonly kept?: JsonObject
+  /** The arguments as masked JSON text. */
+  readonly input?: string | undefined
+  /** The call's identity header. */
+  readonly identity?: unknown
+}
 
 export const readRecord = ({ value }: StoredFailure): FailureRecord => JSON.parse(value) as FailureRecord
 

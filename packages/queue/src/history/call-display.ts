@@ -51,6 +51,21 @@ export class CallDisplay {
     return this.secrets.hidesAll ? '{...}' : this.#repr(this.#call.kwargs)
   }
 
+  /** Copies arguments, by position or by name, with their secrets masked. Nothing is shortened. */
+  data(given: unknown, names: readonly string[] = this.#policy.parameterNames): unknown {
+    const hide = (key: string | undefined, value: unknown): unknown =>
+      key !== undefined && isMaskedKey(key, this.#policy) ? maskedValue : this.data(value, [])
+    if (typeof given === 'string') return this.#maskText(given, Infinity)
+    if (Array.isArray(given)) return given.map((value, index) => hide(names[index], value))
+    if (!isContainer(given)) return this.secrets.values.includes(textOfScalar(given)) ? maskedValue : given
+    // A schema can give instances of any class, which a copy would break.
+    if ((Object.getPrototypeOf(given) ?? Object.prototype) !== Object.prototype) return given
+    const entries = Object.entries(given)
+    return Object.fromEntries(
+      entries.map(([key, value]) => [this.#maskText(key, Infinity), hide(key, value)]),
+    )
+  }
+
   result(value: unknown): string {
     if (this.#hidesOutput) return maskedValue
     try {

@@ -1,24 +1,31 @@
-import { isDelayLevel, undelayedRoutingKey } from '@celeriac/broker'
 import type { PublishStep } from '@celeriac/celery'
 import type { HistoryRecord } from '@celeriac/contracts/messages'
 import type { Instant } from '@celeriac/core'
 import type { CallMessage } from '../destinations.ts'
 import { attemptRecord, toInstant, toName } from './attempt-record.ts'
 import { CallDisplay } from './call-display.ts'
+import { findTags } from './call-input.ts'
+import { CallRecords, queueOfMessage, type CallRecordsOptions } from './call-records.ts'
 import { HistoryPolicies, type HistorySettings, type KnownTasks } from './history-options.ts'
 import { HistorySender, type HistorySenderOptions } from './history-sender.ts'
 import { Sampler } from './sampler.ts'
 
 /** Records a sample of the calls that an application sends, so that they are visible while they wait. */
 export class CallerHistory {
+  readonly records: CallRecords
   readonly #sender: HistorySender
   readonly #policies: HistoryPolicies
   readonly #sampler = new Sampler()
   readonly #prefix: string
 
-  constructor(options: HistorySenderOptions, settings: HistorySettings, tasks: KnownTasks) {
+  constructor(
+    options: HistorySenderOptions & CallRecordsOptions,
+    settings: HistorySettings,
+    tasks: KnownTasks,
+  ) {
     this.#sender = new HistorySender(options)
     this.#policies = new HistoryPolicies(settings, tasks)
+    this.records = new CallRecords(options, this.#policies)
     this.#prefix = options.prefix
   }
 
@@ -41,7 +48,8 @@ export class CallerHistory {
     this.#sender.add((): HistoryRecord => {
       const record = attemptRecord(call, 'waiting', sentAt)
       record.sent_at = sentAt
-      record.queue = this.#queueOf(message)
+      const queue = queueOfMessage(message, this.#prefix)
+      record.queue = queue && toName(queue)
       record.eta = toInstant(message.headers?.['eta'])
       record.expires = toInstant(message.headers?.['expires'])
       // A task that is called by name may be sensitive. Its worker knows, and records the arguments.
@@ -49,12 +57,8 @@ export class CallerHistory {
       const display = new CallDisplay(call, this.#policies)
       record.args = display.args()
       record.kwargs = display.kwargs()
+      record.tags = findTags(call, this.#policies)
       return record
     })
-  }
-
-  #queueOf({ exchange, routingKey, relay }: CallMessage): string | undefined {
-    const isDirect = exchange === '' || (relay === undefined && isDelayLevel(exchange, this.#prefix))
-    return isDirect ? toName(undelayedRoutingKey(routingKey)) : undefined
   }
 }

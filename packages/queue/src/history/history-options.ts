@@ -1,3 +1,4 @@
+import type { TaskObject, TaskValue } from '@celeriac/celery'
 import { z } from 'zod'
 
 /** How calls are recorded in the task history. */
@@ -38,8 +39,13 @@ export interface HistorySettings {
 }
 
 interface KnownTask {
-  readonly options: TaskSettings
+  readonly options: TaskSettings & { readonly tags?: (args: never) => unknown }
   readonly parameterNames?: readonly string[]
+  readonly isPositional?: boolean
+  /** Fits the arguments to the parameters. */
+  check?(args: readonly TaskValue[], kwargs: TaskObject): unknown
+  /** Parses them too. */
+  read?(args: readonly TaskValue[], kwargs: TaskObject): unknown
 }
 
 export interface KnownTasks {
@@ -55,6 +61,8 @@ export interface HistoryPolicy {
   /** In lower case. */
   readonly redact: ReadonlySet<string>
   readonly parameterNames: readonly string[]
+  readonly task: KnownTask | null
+  readonly hasTags: boolean
 }
 
 const defaultSample = 100
@@ -96,6 +104,8 @@ export class HistoryPolicies {
       perSecond: sample === 'all' ? Infinity : sample,
       redact: new Set(options.flatMap(({ redact = [] }) => redact.map((key) => key.toLowerCase()))),
       parameterNames: task?.parameterNames ?? [],
+      task,
+      hasTags: task?.options.tags !== undefined,
     }
   }
 }

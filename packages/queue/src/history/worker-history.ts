@@ -1,4 +1,11 @@
-import { callKeyOf, exceptionOf, type MessageCodec, type TaskMeta, type TaskValue } from '@celeriac/celery'
+import {
+  callHeader,
+  callKeyOf,
+  exceptionOf,
+  type MessageCodec,
+  type TaskMeta,
+  type TaskValue,
+} from '@celeriac/celery'
 import {
   awaitedHeader,
   retryOfHeader,
@@ -15,6 +22,8 @@ import { unknownTaskLabel } from '../worker/plain/metrics.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { Settlement, TaskEnd } from '../worker/plain/settling/settlement.ts'
 import { attemptRecord, toInstant } from './attempt-record.ts'
+import { encodeInput } from './call-input.ts'
+import { CallRecords, type CallRecord, type CallRecordsOptions } from './call-records.ts'
 import { HistoryPolicies, type HistorySettings, type KnownTasks } from './history-options.ts'
 import { afterUnref, HistorySender, type HistorySenderOptions } from './history-sender.ts'
 import { selectSteps } from './recorded-steps.ts'
@@ -23,17 +32,17 @@ import { hasSecrets } from './shared-outcomes.ts'
 import {
   malformedRecord,
   nextAttemptRecord,
+  readSentCall,
   taskRecord,
   unreachedRecord,
   type Ending,
   type UnreachedCall,
 } from './worker-records.ts'
 
-export interface WorkerHistoryOptions extends HistorySenderOptions {
+export interface WorkerHistoryOptions extends HistorySenderOptions, CallRecordsOptions {
   readonly worker: string
   readonly settings: HistorySettings
   readonly tasks: KnownTasks
-  readonly codec: MessageCodec
   readonly failures: FailureWriter | null
   /** Lists the tasks that have a slot. */
   readonly active: () => readonly PlainTask[]
@@ -41,6 +50,14 @@ export interface WorkerHistoryOptions extends HistorySenderOptions {
 
 /** A task that runs for this long is recorded as running. */
 const longTaskMs = 1_000
+
+const endStates: Partial<Record<Settlement['outcome'], CallRecord['state']>> = {
+  succeeded: 'succeeded',
+  ignored: 'succeeded',
+  failed: 'failed',
+  rejected: 'failed',
+  revoked: 'revoked',
+}
 
 async function all(...writes: readonly (Promise<void> | undefined | false)[]): Promise<void> {
   for (const write of writes) await write
@@ -54,6 +71,7 @@ export class WorkerHistory {
   readonly policies: HistoryPolicies
   readonly codec: MessageCodec
   readonly failures: FailureWriter | null
+  readonly records: CallRecords
   readonly #options: WorkerHistoryOptions
   readonly #clock: Clock
   readonly #sender: HistorySender
@@ -70,6 +88,7 @@ export class WorkerHistory {
     this.policies = new HistoryPolicies(options.settings, options.tasks)
     this.codec = options.codec
     this.failures = options.failures
+    this.records = new CallRecords(options, this.policies)
     this.#options = options
     this.#clock = options.clock
     this.#sender = new HistorySender(options)
@@ -77,7 +96,12 @@ export class WorkerHistory {
 
   /** The task goes back to the broker until its ETA. */
   recordWaiting(task: PlainTask): void {
+    this.#track(task, 'queued')
     if (this.#isSampled(task, 'waiting', this.#clock.now())) this.#add(task, 'waiting')
+  }
+
+  noteStarted(task: PlainTask): void {
+    this.#track(task, 'running')
   }
 
   /** A handler has not ended at once. One timer watches all tasks, and only while some run. */
@@ -109,7 +133,8 @@ export class WorkerHistory {
     // The clock may have been set back, and the recorder refuses negative times.
     const runtimeMs = Math.max(0, durationMs)
     const { outcome, failure } = settlement
-    const { isRecorded, isDeclared } = this.policies.of(task.name)
+    const { isRecorded, isDeclared, hasTags } = this.policies.of(task.name)
+    if (hasTags && settlement.acknowledgement !== 'requeue') this.#track(task, endStates[outcome])
     if (!isRecorded && awaitedHeader in task.call.headers && settlement.acknowledgement !== 'requeue')
       if (outcome !== 'returned' && outcome !== 'waiting' && this.#sender.takesRecords)
         this.#sender.add(() => attemptRecord(task.call, outcome, this.#clock.now()))
@@ -193,13 +218,22 @@ export class WorkerHistory {
   stop(): Promise<void> {
     this.#cancelWatch?.()
     this.failures?.stop()
-    return this.#sender.stop()
+    return all(this.#sender.stop(), this.records.flush())
+  }
+
+  #track(task: PlainTask, state: CallRecord['state'] | undefined): void {
+    if (state !== undefined && this.policies.of(task.name).hasTags)
+      this.records.add(task.name, () => readSentCall(task, this.codec), task.queue, state)
   }
 
   async #keep(task: PlainTask, build: () => HistoryRecord): Promise<void> {
     try {
-      if (!answersStep(task.call))
-        await this.failures?.add({ ...build(), kept: describeForRetry(task) }, callKeyOf(task.call))
+      if (answersStep(task.call) || this.failures === null) return
+      const input = encodeInput(readSentCall(task, this.codec), this.policies)
+      await this.failures.add(
+        { ...build(), kept: describeForRetry(task), input, identity: task.call.headers[callHeader] },
+        callKeyOf(task.call),
+      )
     } catch (error) {
       this.#options.logger.warn(
         { exc_type: errorTypeOf(error), task_id: task.id },

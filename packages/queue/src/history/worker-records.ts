@@ -26,6 +26,7 @@ import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { TaskEnd } from '../worker/plain/settling/settlement.ts'
 import { attemptRecord, toInstant, toName } from './attempt-record.ts'
 import { CallDisplay } from './call-display.ts'
+import { findTags } from './call-input.ts'
 import type { HistoryPolicies } from './history-options.ts'
 
 export interface RecordContext {
@@ -78,6 +79,7 @@ export function taskRecord(
   record.expires = toInstant(call.expires)
   record.args = display.args()
   record.kwargs = display.kwargs()
+  record.tags = findTags(call, policies)
   const retryOf = call.headers[retryOfHeader]
   if (typeof retryOf === 'string') record.retry_of = toName(retryOf)
   if (task.startedAt !== null && state !== 'waiting') record.started_at = task.startedAt

@@ -7,7 +7,7 @@ import type {
   StoredFailure,
 } from '@celeriac/core'
 import type { JournalAnswer, JournalContents, JournalEntry, JournalWait, JournalWrite } from '@celeriac/core'
-import type { TaskJournalStore, WaitCounts } from '@celeriac/core'
+import type { FoundWaits, TaskJournalStore, WaitCounts } from '@celeriac/core'
 
 type Wait = Omit<JournalWait, 'dueAt'> & { readonly key: string; readonly run: string; dueAt: number }
 
@@ -56,6 +56,12 @@ export class MemoryJournalStore implements TaskJournalStore {
 
   async findJournals(prefix: string): Promise<readonly string[]> {
     return [...this.#journals.keys()].filter((key) => key.startsWith(prefix) && this.#find(key)).sort()
+  }
+
+  async findWaits(prefix: string, after: string, limit: number): Promise<FoundWaits> {
+    const all = [...this.#waits.values()].filter(({ key }) => key.startsWith(prefix) && key > after)
+    const waits = all.sort((left, right) => (left.key < right.key ? -1 : 1)).slice(0, limit)
+    return { waits, next: waits[limit - 1]?.key ?? null }
   }
 
   async wakeJournals(prefixes: readonly string[]): Promise<void> {

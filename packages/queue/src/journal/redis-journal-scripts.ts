@@ -113,6 +113,17 @@ return answers`
 const findJournals = `${journals}
 return find(ARGV[1])`
 
+/** ARGV: prefix, after, limit. It passes at most 2,000 journals in which no call waits, so that Redis serves others. */
+const findWaits = `${journals}
+local from, waits = ARGV[2] == '' and '[' .. ARGV[1] or '(' .. ARGV[2], {}
+local keys = call('ZRANGEBYLEX', prefix .. 'keys', from, '(' .. ARGV[1] .. string.char(127), 'LIMIT', 0, 2000)
+for _, key in ipairs(keys) do
+  local queue, message = unpack(call('HMGET', hashOf(key), 'queue', 'message'))
+  if queue then waits[#waits + 1] = { key, queue, call('ZSCORE', prefix .. 'due:' .. queue, key), message } end
+  if #waits == tonumber(ARGV[3]) then return { waits, key } end
+end
+return { waits, keys[2000] or false }`
+
 const wakeJournals = `${journals}
 for _, start in ipairs(ARGV) do
   for _, key in ipairs(find(start)) do
@@ -219,6 +230,7 @@ export const journalScripts = {
   writeJournals,
   readJournals,
   findJournals,
+  findWaits,
   wakeJournals,
   takeDueCalls,
   countWaits,

@@ -5,7 +5,13 @@ import {
   type RedisClient,
   type RedisServer,
 } from '@celeriac/broker'
-import { AppError, type DueCalls, type TaskJournalStore, type WaitCounts } from '@celeriac/core'
+import {
+  AppError,
+  type DueCalls,
+  type FoundWaits,
+  type TaskJournalStore,
+  type WaitCounts,
+} from '@celeriac/core'
 import type { FailureBounds, FailureCounts, FailurePage, StoredFailure } from '@celeriac/core'
 import type { JournalAnswer, JournalContents, JournalEntry, JournalWrite } from '@celeriac/core'
 import { journalScripts } from './redis-journal-scripts.ts'
@@ -16,6 +22,7 @@ interface Replies {
   readonly writeJournals: readonly [isAccepted: 0 | 1, added: number, now: number, fields: Fields][]
   readonly readJournals: readonly [now: number, fields: Fields, isWaiting: 0 | 1][]
   readonly findJournals: readonly string[]
+  readonly findWaits: [[key: string, queue: string, dueAt: string, message: string][], next: string | null]
   readonly wakeJournals: null
   readonly takeDueCalls: [[key: string, run: string, owner: string | null, message: string][], number | null]
   readonly countWaits: [waiting: number, due: number, inLine: number]
@@ -92,6 +99,14 @@ export class RedisJournalStore implements TaskJournalStore {
 
   findJournals(prefix: string): Promise<readonly string[]> {
     return this.#run('findJournals', prefix)
+  }
+
+  async findWaits(prefix: string, after: string, limit: number): Promise<FoundWaits> {
+    const [rows, next] = await this.#run('findWaits', prefix, after, limit)
+    return {
+      waits: rows.map(([key, queue, due, message]) => ({ key, queue, dueAt: Number(due), message })),
+      next,
+    }
   }
 
   async wakeJournals(prefixes: readonly string[]): Promise<void> {

@@ -110,6 +110,15 @@ export function exerciseJournalStore(name, open) {
       expect(await take()).toEqual([])
     })
 
+    it('pages through the waiting calls of a prefix', async () => {
+      const { store, park, write } = await setup()
+      for (const key of ['a3', 'a1', 'b1', 'a4']) await park(key, { dueAt: 5 })
+      await write('open', 'a2', { entries: [entry('a')] })
+      const { waits, next } = await store.findWaits('a', '', 2)
+      expect(waits).toMatchObject([{ key: 'a1', queue: 'q', dueAt: 5, message: 'm' }, { key: 'a3' }])
+      expect(await store.findWaits('a', next, 2)).toMatchObject({ waits: [{ key: 'a4' }], next: null })
+    })
+
     it('expires a journal unless its call waits, and purges those that do', async () => {
       const { store, write, park, read } = await setup()
       await park('waits', { watches: ['e'] }, { keepMs: 0 })

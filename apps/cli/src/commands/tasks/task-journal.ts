@@ -1,11 +1,15 @@
 import type { TaskCallStepView } from '@celeriac/contracts/http'
-import type { DurableCallDescription } from '@celeriac/tasks'
+import type { DurableCallDescription, TaskValue } from '@celeriac/tasks'
 import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../../cli.ts'
 import { CliFault } from '../../cli-fault.ts'
 import { defineCommand } from '../../define-command.ts'
 import { callLines } from '../../output/call-lines.ts'
+import { legible } from '../../output/legible.ts'
 import { stepTable } from '../../output/step-table.ts'
+import type { journalCallSchema } from '../../json-schemas.ts'
 import { journalConfigSchema, withJournal } from '../../tasks/call-source.ts'
+
+type ShownCall = ReturnType<typeof journalCallSchema.parse>
 
 export const taskEmitCommand: AddCommands = (task, { io }) => {
   defineCommand(task, 'emit', { json: 'emitted' })
@@ -25,31 +29,53 @@ export const taskEmitCommand: AddCommands = (task, { io }) => {
     })
 }
 
-/** Shows what the application's own store knows of a call: its failure and its steps. */
+/** Shows what the application's own store knows of a call: its state, its failure and its steps. */
 export const showFromJournal = (id: string, flags: RemoteFlags, { io }: Cli): Promise<void> =>
   withJournal(flags, async (app) => {
-    const [failure, durable] = await Promise.all([app.findFailure(id), app.describe(id)])
+    const [failure, durable, found] = await Promise.all([
+      app.findFailure(id),
+      app.describe(id),
+      app.calls.findCall(id),
+    ])
     const retryId = failure === null ? await app.failures.findRetry(id) : undefined
-    if (failure === null && durable === null && retryId === undefined)
+    if (found.state === 'unknown' && durable === null)
       throw new CliFault('notFound', `no failure or steps are kept for the call ${id}`, {
-        hint: 'without a scheduler, only failed calls and durable calls that have started can be shown',
+        hint: found.isCertain
+          ? 'no queue holds it, and it has no result'
+          : 'it may wait in a queue that could not be searched in full',
       })
+    const { encodeJson } = await import('@celeriac/celery')
+    const input = found.input === null ? null : encodeJson(found.input as TaskValue, { nonFinite: 'write' })
     const steps = (durable?.steps ?? []).map(toStepView)
     const call = {
       id,
-      name: durable?.task ?? failure?.name ?? null,
-      state: durable?.state ?? failure?.state ?? 'failed',
+      name: durable?.task ?? failure?.name ?? found.task,
+      state: durable?.state ?? failure?.state ?? found.state,
+      is_certain: found.isCertain,
+      tags: [...found.tags],
+      input_json: input,
       retried_as: retryId ?? null,
       failure,
       steps,
     }
     printResult(io, flags, call, () => [
       ...(failure === null ? [] : callLines(failure, io)),
-      ...(failure === null && durable !== null ? [`${durable.task}: ${durable.state}`] : []),
+      ...(failure === null && (durable !== null || retryId === undefined)
+        ? describeFound(call).map(legible)
+        : []),
       ...(retryId === undefined ? [] : [`retried as ${retryId}`]),
       ...(steps.length === 0 ? [] : ['', stepTable(steps, io)]),
     ])
   })
+
+function describeFound({ name, state, is_certain: isCertain, tags, input_json: input }: ShownCall): string[] {
+  const head = `${name ?? '?'}: ${state}${isCertain ? '' : ' (as last recorded)'}`
+  return [
+    head,
+    input === null ? '' : `arguments: ${input}`,
+    tags.length === 0 ? '' : `tags: ${tags.join(', ')}`,
+  ].filter(Boolean)
+}
 
 const toStepView = ({
   at,
