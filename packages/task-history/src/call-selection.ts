@@ -76,6 +76,7 @@ export const toCallFilter = (given: TaskCallFilter): CallFilter => ({
   rootId: given.root_id,
   parentId: given.parent_id,
   groupId: given.group_id,
+  tag: given.tag,
   errorType: given.error_type,
   errorText: given.error,
   searchText: given.search,

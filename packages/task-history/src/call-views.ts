@@ -41,6 +41,9 @@ export async function listCalls(
   reader: Reader,
   deps: CallDeps,
 ): Promise<TaskCallPageView> {
+  // The filter would tell which values the arguments have.
+  if (given.tag !== undefined && !reader.maySeeArguments)
+    throw new AppError('AUTH_FORBIDDEN', 'tags are made from arguments, so this filter needs the editor role')
   const states = state?.split(',') as CallState[] | undefined
   const filter = { ...toCallFilter(given), states, isRetried: retried }
   const history = requireHistory(deps)
@@ -186,6 +189,8 @@ const summaryView = (call: RecordedCall, { maySeeArguments }: Reader): TaskCallS
   source: call.source,
   args: maySeeArguments ? call.args : null,
   kwargs: maySeeArguments ? call.kwargs : null,
+  tags: maySeeArguments ? [...(call.tags ?? [])] : null,
+  ...(call.waitsFor && unfinishedStates.includes(call.state) && { waits_for: [...call.waitsFor] }),
   result: call.result,
   error: call.error && { type: call.error.type, message: call.error.message },
   root_id: call.rootId,

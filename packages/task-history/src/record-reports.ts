@@ -48,6 +48,7 @@ function toReport(record: HistoryRecord): CallReport {
     groupId: record.group_id ?? undefined,
     args: record.args ?? undefined,
     kwargs: record.kwargs ?? undefined,
+    tags: record.tags ?? undefined,
     result: record.result ?? undefined,
     error:
       type || message

@@ -43,6 +43,11 @@ export const taskCallSummarySchema = named(
     source: z.enum(['record', 'event']).describe("`event`: the call is known only from Celery's events."),
     args: z.string().nullable().describe('Display text, masked and shortened. Null for viewers.'),
     kwargs: z.string().nullable().describe('Like `args`.'),
+    tags: z.array(z.string()).nullable().optional().describe('Declared by the task. Null for viewers.'),
+    waits_for: z
+      .array(z.string())
+      .optional()
+      .describe('While a durable call waits: the `kind` of those steps.'),
     result: z.string().nullable().describe('Display text, masked and shortened.'),
     error: errorSchema.nullable(),
     root_id: z.string().nullable(),
@@ -134,6 +139,7 @@ const filterFields = {
   worker: name.optional().describe('Worker of the latest attempt.'),
   since: time.optional().describe('Only calls that last changed at or after this time.'),
   until: time.optional().describe('Only calls that last changed before this time.'),
+  tag: name.optional().describe('Only calls with exactly this tag. It needs the editor role.'),
   root_id: name.optional().describe('Only the calls of this canvas.'),
   parent_id: name.optional().describe('Only the calls that this one made.'),
   group_id: name

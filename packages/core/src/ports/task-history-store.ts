@@ -80,6 +80,7 @@ export interface CallReport {
   /** Display text. */
   readonly args?: string | undefined
   readonly kwargs?: string | undefined
+  readonly tags?: readonly string[] | undefined
   readonly result?: string | undefined
   readonly error?: CallError | undefined
   /** For events. `found`: the arguments had secrets. `masked`: those were masked in `error`. */
@@ -136,6 +137,9 @@ export interface RecordedCall extends Omit<CallAttempt, 'error'> {
   readonly revokedAt: Instant | null
   /** Set while a durable call waits in its journal: the latest time at which it goes on. */
   readonly waitsUntil?: Instant | undefined
+  /** The kinds of the steps that it waits for. */
+  readonly waitsFor?: readonly string[] | undefined
+  readonly tags?: readonly string[] | undefined
 }
 
 export interface RecordedCallDetails extends RecordedCall {
@@ -161,6 +165,7 @@ export interface CallFilter {
   readonly parentId?: string | undefined
   /** Matches the members, and the workflows that began with them. */
   readonly groupId?: string | undefined
+  readonly tag?: string | undefined
   readonly errorType?: string | undefined
   /** A part of `type: message`, in any case. The first 300 bytes are searched. */
   readonly errorText?: string | undefined

@@ -62,4 +62,5 @@ export const migrationNames: readonly string[] = [
   '0059_written_targets',
   '0060_output_history',
   '0061_model_verdicts',
+  '0062_call_tags',
 ]

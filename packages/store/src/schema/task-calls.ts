@@ -42,6 +42,8 @@ export const taskCalls = pgTable(
     parentId: text('parent_id'),
     groupId: text('group_id'),
     retryId: text('retry_id'),
+    /** Null if the call has none. */
+    tags: text('tags').array(),
     /** JSON text, not jsonb, which refuses NUL and lone surrogates. */
     reports: text('reports').notNull(),
     /** Apart from `reports`, because it can be large and only a retry reads it. */
@@ -85,6 +87,9 @@ export const taskCalls = pgTable(
     index('task_calls_group')
       .on(table.groupId)
       .where(sql`${table.groupId} is not null`),
+    index('task_calls_tags')
+      .using('gin', table.tags)
+      .where(sql`${table.tags} is not null`),
   ],
 )
 

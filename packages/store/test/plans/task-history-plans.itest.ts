@@ -13,9 +13,9 @@ beforeAll(async () => {
   database = await createTestDatabase()
   // Each name and worker is common, but `task0` never runs on `worker1`. Half of the calls failed.
   await database.sql(`
-    insert into task_calls (task_id, changed_at, state, has_ended, name, queue, worker, error_text, root_id, parent_id, reports)
+    insert into task_calls (task_id, changed_at, state, has_ended, name, queue, worker, error_text, root_id, parent_id, tags, reports)
     select 't' || n, now() - n * interval '1 s', case when n % 4 < 2 then 'failed' else 'succeeded' end, true,
-      'task' || n % 2, 'celery', 'worker' || n % 2, 'error: boom', 't' || n / 10, 't' || n - 1,
+      'task' || n % 2, 'celery', 'worker' || n % 2, 'error: boom', 't' || n / 10, 't' || n - 1, array['c' || n % 1000, 'all'],
       '[{"source":"record","state":"failed","at":1,"args":"' || repeat('x', 900) || '"}]'
     from generate_series(1, 20000) n`)
   await database.sql(`
@@ -51,6 +51,10 @@ const cases = [
   ['listCalls', 100, { limit: 50, rootId: 't1900', name: 'task0' }],
   ['listCalls', 100, { limit: 50, parentId: 't19000' }],
   ['listCalls', 100, { limit: 50, groupId: 'g' }],
+  ['listCalls', 150, { limit: 50, tag: 'c7', states: ['succeeded'] }],
+  ['listCalls', 20, { limit: 50, tag: 'nobody' }],
+  ['listCalls', 800, { limit: 50, tag: 'all' }],
+  ['countCalls', 50, { tag: 'c7' }],
   ['countCalls', 'index', { states: ['failed'] }],
   ['measureCalls', 'index', { since: now - 86_400_000, intervalMs: 3_600_000 }],
   ['findCalls', 20, ['t1', 't2']],

@@ -57,3 +57,21 @@ test('neither sampling nor retention deletes a durable or revoked call while it 
   await history.deleteExpiredCalls({ ...limits, othersBefore: Date.now() + 60_000, from: 0, limit: 9 })
   expect(await ids()).toEqual(['waits', 'retries'])
 })
+
+test('calls are found by any text as a tag, unless their worker has hidden the arguments', async () => {
+  const odd = `'"{%_\\,} NULL 😀`.repeat(8)
+  await history.recordCalls([
+    record('a', 'waiting', 0, { worker: undefined, args: '(1,)', tags: [odd, 'NULL'] }),
+    record('b', 'waiting', 0, { worker: undefined, args: '(1,)', tags: [odd] }),
+    record('c', 'failed', 0),
+  ])
+  await history.recordCalls([
+    record('a', 'failed', 5, { args: '(1,)' }),
+    record('b', 'failed', 5, { args: '(...)' }),
+  ])
+  for (const tag of [odd, 'NULL'])
+    expect((await history.listCalls({ tag, limit: 9 })).items).toMatchObject([
+      { taskId: 'a', tags: [odd, 'NULL'] },
+    ])
+  expect([await history.countCalls({ tag: '%' }), (await find('b')).tags]).toEqual([0, undefined])
+})

@@ -21,6 +21,7 @@ const call = {
   source: 'record',
   args: '(1042,)',
   kwargs: "{'token': '***'}",
+  tags: ['customer:42'],
   result: null,
   error,
   root_id: id,

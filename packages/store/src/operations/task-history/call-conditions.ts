@@ -36,6 +36,7 @@ export function matchesFilter(filter: CallFilter): SQL {
       sql`(${isMember} or root_id = any(array(select task_id from task_calls where ${isMember})))`,
     )
   }
+  if (filter.tag !== undefined) conditions.push(sql`tags @> array[${toIndexKey(filter.tag)}::text]`)
   if (errorText !== undefined) conditions.push(sql`strpos(error_text, ${toSearchText(errorText)}) > 0`)
   if (searchText !== undefined)
     conditions.push(sql`(strpos(lower(name), lower(${toIndexKey(searchText)}::text collate "C")) > 0
@@ -45,13 +46,13 @@ export function matchesFilter(filter: CallFilter): SQL {
   return sql.join(conditions, sql` and `)
 }
 
-/** The counts of unrecorded successes that match a filter, as the `from` and `where` clauses of a query. */
+/** The counts of unrecorded successes that match a filter, as the `from` and `where` clauses of a query. They may have any tag. */
 export const fromUnrecorded = (filter: CallFilter): SQL => sql`
   from (
     select name, queue, worker, calls, latest_at as changed_at, 'succeeded' as state, false as is_retried,
       null as task_id, null as root_id, null as parent_id, null as group_id, null as error_type, null as error_text
     from unrecorded_task_calls where minute >= ${toTimestamp((filter.since ?? 0) - 60_000)}
-  ) unrecorded where ${matchesFilter(filter)}`
+  ) unrecorded where ${matchesFilter({ ...filter, tag: undefined })}`
 
 /**
  * Runs a search on the index that suits its filter. The planner gets no choice, because its statistics know nothing of
@@ -62,7 +63,7 @@ export function searchCalls<Row>(
   filter: CallFilter,
   query: SQL,
 ): Promise<readonly Row[]> {
-  const isByRelative = (filter.rootId ?? filter.parentId ?? filter.groupId) !== undefined
+  const isByRelative = (filter.rootId ?? filter.parentId ?? filter.groupId ?? filter.tag) !== undefined
   return database.transaction(async (db) => {
     await db.execute(sql`select
       set_config('enable_seqscan', 'off', true),

@@ -1,6 +1,6 @@
 import type { RecordedCall, RecordedCallDetails } from '@celeriac/core'
 import { sql } from 'drizzle-orm'
-import type { Operation } from '../../database.ts'
+import type { Database, Operation } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
 import { epochMsText } from '../../schema/columns.ts'
 import { rowsOf } from '../../sql-rows.ts'
@@ -28,6 +28,14 @@ function readCall({
   ]
 }
 
+/** The index of tags has no order, so all of a tag's calls are read. A tag with more calls is found sooner in list order. */
+const mostSortedCalls = 5_000
+
+async function isCommonTag(database: Database, tag: string): Promise<boolean> {
+  const query = sql`select 1 from task_calls where ${matchesFilter({ tag })} offset ${mostSortedCalls} limit 1`
+  return (await searchCalls(database, { tag }, query)).length > 0
+}
+
 export const listCalls: Operation<'listCalls'> = async (database, query) => {
   const { after, rowLimit, toPage } = readPageRequest('calls', ['instant', 'text'], query)
   const [direction, isPast] = query.isOldestFirst === true ? [sql`asc`, sql`>`] : [sql`desc`, sql`<`]
@@ -36,7 +44,9 @@ export const listCalls: Operation<'listCalls'> = async (database, query) => {
   // The inner query names only indexed columns, so the table is read for the rows of the page alone.
   const rows = await searchCalls<CallRow>(
     database,
-    query,
+    query.tag !== undefined && (await isCommonTag(database, query.tag))
+      ? { ...query, tag: undefined }
+      : query,
     sql`select ${callColumns} from task_calls where task_id = any(array(
         select task_id from task_calls where ${matchesFilter(query)} and ${isOnPage}
         order by changed_at ${direction}, task_id ${direction} limit ${rowLimit}

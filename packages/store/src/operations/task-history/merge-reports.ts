@@ -15,6 +15,7 @@ const callFields = [
   'groupId',
   'args',
   'kwargs',
+  'tags',
   'message',
   'retryOf',
 ] as const

@@ -54,7 +54,9 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
   const isAtBroker = latest.state === 'waiting' && latest.worker === null && !isRevoked
   const steps = pick(reports, 'steps')
   const waits = latest.state === 'waiting' ? (pick(latestReports, 'steps')?.items ?? []) : []
-  const dueTimes = waits.flatMap((step) => (step.state === 'waiting' ? (step.dueAt ?? latestInstant) : []))
+  const open = waits.filter((step) => step.state === 'waiting')
+  // A worker of 0.5.0 hides the arguments of a sensitive call, but does not override its caller's tags.
+  const tags = pick(reports, 'args') === '(...)' ? null : pick(reports, 'tags')
   return {
     call: {
       ...latest,
@@ -72,7 +74,11 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
       result: decisive.result ?? null,
       error: error && { type: error.type, message: error.message },
       retryOf,
-      ...(dueTimes.length > 0 && { waitsUntil: Math.max(...dueTimes) }),
+      ...(tags !== null && tags.length > 0 && { tags }),
+      ...(open.length > 0 && {
+        waitsUntil: Math.max(...open.map((step) => step.dueAt ?? latestInstant)),
+        waitsFor: [...new Set(open.map(({ kind }) => kind))],
+      }),
     },
     attempts,
     steps,
