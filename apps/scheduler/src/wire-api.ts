@@ -21,6 +21,7 @@ import { createApi } from './api/api.ts'
 import { httpMeter } from './http/metrics.ts'
 import { readinessOf, type Readiness } from './api/health-routes.ts'
 import { parseModelSetting } from './predict/model-setting.ts'
+import { DeclaredTasks } from './schedules/declared-tasks.ts'
 import type { SchedulerParts } from './scheduler-parts.ts'
 import { createConnectionLookups } from './fleet/connection-lookups.ts'
 import { ModelSwitch } from './models/model-switch.ts'
@@ -126,7 +127,12 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
         topology,
         fleet: fleetView,
       },
-      schedules: { ...submitting, artifacts, workers: () => workers.live() },
+      schedules: {
+        ...submitting,
+        artifacts,
+        workers: () => workers.live(),
+        declaredTasks: new DeclaredTasks(fleetView),
+      },
       datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
       algorithms: { algorithms, hasComputePlatform },
       models: {

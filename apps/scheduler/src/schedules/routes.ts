@@ -9,7 +9,7 @@ import {
   scheduleSchema,
   type ScheduleView,
 } from '@celeriac/contracts'
-import { maskedValue, mayUse, type ScheduleRecord, type Store } from '@celeriac/core'
+import type { ScheduleRecord } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
@@ -29,43 +29,49 @@ import {
 import type { IncomingHttpHeaders } from 'node:http'
 import { scheduleFor } from '../http/api-revision.ts'
 import type { Caller } from '../http/caller.ts'
-import { given, pageView } from '../http/page-view.ts'
+import { given } from '../http/page-view.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
 import { withExactTarget } from '../http/exact-parameters.ts'
+import type { DeclaredTasks } from './declared-tasks.ts'
+import { hideArguments, restoreArguments } from './hidden-arguments.ts'
 
 const exactArguments = { revise: withExactTarget }
 const described = (description: string) => ({ description, schema: scheduleSchema })
 const created = { ...described('The schedule was created'), location: 'The schedule' }
 
+export interface ScheduleRouteDeps extends ScheduleDeps {
+  readonly declaredTasks: DeclaredTasks
+  readonly hiddenQueues?: readonly string[]
+}
+
+interface Reader {
+  readonly caller: Caller | null
+  readonly headers?: IncomingHttpHeaders
+}
+
+const present = async (view: ScheduleView, reader: Reader, deps: ScheduleRouteDeps): Promise<ScheduleView> =>
+  scheduleFor(reader.headers ?? {}, await hideArguments(view, reader.caller, deps.declaredTasks))
+
 async function shown(
   schedule: ScheduleRecord,
-  store: Store,
-  headers: IncomingHttpHeaders = {},
+  reader: Reader,
+  deps: ScheduleRouteDeps,
 ): Promise<RouteAnswer> {
-  return { status: 200, body: scheduleFor(headers, await describeSchedule(schedule, store)) }
+  return { status: 200, body: await present(await describeSchedule(schedule, deps.store), reader, deps) }
 }
 
-/** As in the task history, only editors see arguments. The scheduler cannot know which tasks are sensitive. */
-function hideArguments(view: ScheduleView, caller: Caller | null): ScheduleView {
-  const { args, kwargs, form: _form, ...target } = view.target
-  if (!Array.isArray(args) || (caller !== null && mayUse(caller, 'editor'))) return view
-  const names = Object.keys(kwargs ?? {})
-  if (args.length + names.length === 0) return view
-  const hidden = {
-    args: args.map(() => maskedValue),
-    kwargs: Object.fromEntries(names.map((name) => [name, maskedValue])),
-  }
-  return { ...view, target: { ...target, ...hidden }, arguments_hidden: true }
-}
-
-const createdAnswer = async (schedule: ScheduleRecord, store: Store): Promise<RouteAnswer> => ({
-  ...(await shown(schedule, store)),
+const createdAnswer = async (
+  schedule: ScheduleRecord,
+  reader: Reader,
+  deps: ScheduleRouteDeps,
+): Promise<RouteAnswer> => ({
+  ...(await shown(schedule, reader, deps)),
   status: 201,
   headers: { location: `/api/v1/schedules/${encodeURIComponent(schedule.name)}` },
 })
 
-export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
+export const scheduleRoutes: readonly Route<ScheduleRouteDeps>[] = [
   defineRoute('GET /api/v1/schedules', {
     operationId: 'listSchedules',
     reads: 'filtered',
@@ -74,12 +80,17 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     showsOwner: ({ name }) => ['schedule', name],
     query: teamPageQuerySchema,
     answers: { 200: { description: 'A page of schedules', schema: schedulePageSchema } },
-    async handle({ query, headers, caller }, { store }) {
+    async handle({ query, headers, caller }, deps) {
+      const { store, declaredTasks, hiddenQueues } = deps
       const page = await store.listSchedules(given(query))
       const viewOf = await loadScheduleViews(page.items, store)
+      const items = await Promise.all(
+        page.items.map((each) => present(viewOf(each), { caller, headers }, deps)),
+      )
+      const declared = query.cursor === undefined ? await declaredTasks.listSchedules(hiddenQueues) : []
       return {
         status: 200,
-        body: pageView(page, (schedule) => scheduleFor(headers, hideArguments(viewOf(schedule), caller))),
+        body: { items, next_cursor: page.cursor, ...(declared.length > 0 && { declared }) },
       }
     },
   }),
@@ -107,8 +118,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
         target: { task: 'tasks.add', args: [2, 3], queue: 'celery' },
       },
     },
-    handle: async ({ body: { name, ...body } }, deps) =>
-      createdAnswer(await createSchedule(name, body, deps), deps.store),
+    handle: async ({ body: { name, ...body }, caller }, deps) =>
+      createdAnswer(await createSchedule(name, body, deps), { caller }, deps),
   }),
   defineRoute('POST /api/v1/schedules/preview', {
     operationId: 'previewSchedule',
@@ -137,10 +148,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     params: scheduleParams,
     answers: { 200: described('The schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
-    async handle({ params, headers, caller }, { store }) {
-      const view = await describeSchedule(await findSchedule(params.name, store), store)
-      return { status: 200, body: scheduleFor(headers, hideArguments(view, caller)) }
-    },
+    handle: async (input, deps) => shown(await findSchedule(input.params.name, deps.store), input, deps),
   }),
   defineRoute('PUT /api/v1/schedules/{name}', {
     operationId: 'putSchedule',
@@ -160,10 +168,11 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'VALIDATION_DATASET_AMBIGUOUS',
       'STORE_CONFLICT',
     ],
-    async handle({ params: { name }, body }, deps) {
+    async handle({ params: { name }, body, caller }, deps) {
       const known = await deps.store.findSchedule(name)
-      if (known === null) return createdAnswer(await createSchedule(name, body, deps), deps.store)
-      return shown(await replaceSchedule(known, body, deps), deps.store)
+      if (known === null) return createdAnswer(await createSchedule(name, body, deps), { caller }, deps)
+      const target = restoreArguments(body.target, known)
+      return shown(await replaceSchedule(known, { ...body, target }, deps), { caller }, deps)
     },
   }),
   defineRoute('PATCH /api/v1/schedules/{name}', {
@@ -191,8 +200,9 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'STORE_CONFLICT',
     ],
     examples: { PatchScheduleBody: { enabled: false } },
-    async handle({ params, body, headers }, deps) {
-      return shown(await patchSchedule(params.name, body, deps), deps.store, headers)
+    async handle({ params: { name }, body, ...reader }, deps) {
+      const target = body.target && restoreArguments(body.target, await findSchedule(name, deps.store))
+      return shown(await patchSchedule(name, { ...body, ...(target && { target }) }, deps), reader, deps)
     },
   }),
   defineRoute('POST /api/v1/schedules/{name}/release', {
@@ -210,8 +220,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     params: scheduleParams,
     answers: { 200: described('The released schedule') },
     errors: ['NOT_FOUND_SCHEDULE', 'CONFLICT_SCHEDULE_NOT_HELD'],
-    handle: async ({ params, headers }, { store }) =>
-      shown(await releaseSchedule(params.name, store), store, headers),
+    handle: async (input, deps) => shown(await releaseSchedule(input.params.name, deps.store), input, deps),
   }),
   defineRoute('POST /api/v1/schedules/{name}/dismiss', {
     operationId: 'dismissMissingIntervals',
@@ -227,7 +236,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     params: scheduleParams,
     answers: { 200: described('The schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
-    handle: async ({ params }, { store }) => shown(await dismissMissingIntervals(params.name, store), store),
+    handle: async ({ params, caller }, deps) =>
+      shown(await dismissMissingIntervals(params.name, deps.store), { caller }, deps),
   }),
   defineRoute('DELETE /api/v1/schedules/{name}', {
     operationId: 'deleteSchedule',
@@ -238,10 +248,10 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     params: scheduleParams,
     answers: { 200: described('The removed schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
-    async handle({ params, headers }, { store }) {
-      const schedule = await store.deleteSchedule(params.name)
+    async handle({ params, ...reader }, deps) {
+      const schedule = await deps.store.deleteSchedule(params.name)
       if (schedule === null) throw scheduleNotFound(params.name)
-      return { status: 200, body: scheduleFor(headers, scheduleView(schedule)) }
+      return { status: 200, body: await present(scheduleView(schedule), reader, deps) }
     },
   }),
 ]

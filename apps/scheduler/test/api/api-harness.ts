@@ -38,6 +38,7 @@ import { createApi } from '../../src/api/api.ts'
 import { problemForm } from '../../src/http/error-form.ts'
 import { routesByPath } from '../../src/http/methods.ts'
 import { routes } from '../../src/api/route-table.ts'
+import { DeclaredTasks } from '../../src/schedules/declared-tasks.ts'
 import { TinyEngine } from './tiny-engine.ts'
 import { ModelSwitch } from '../../src/models/model-switch.ts'
 
@@ -216,6 +217,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
     ...overrides,
   }
   deps.fleet = new Fleet({ ...deps, name: 'test', workers: { live: deps.workers, lost: () => [] } })
+  deps.declaredTasks = new DeclaredTasks(deps.fleet)
   // Every feature gets the same stand-ins.
   const wiring = new Proxy({}, { get: () => deps })
   const server = await startHttpServer(createApi(deps, wiring), { host: '127.0.0.1', port: 0 })

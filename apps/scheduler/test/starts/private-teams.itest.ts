@@ -1,6 +1,8 @@
 /** A private team on a whole scheduler. `test/e2e/canary/secrets.journey.ts` reads every GET route. */
 import { tokenScopes } from '@celeriac/core'
+import { Celeriac } from '@celeriac/tasks'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { z } from 'zod'
 import { deploys, Installation, patience } from './installation.ts'
 import { createUsers, dag, step } from './team-users.ts'
 
@@ -78,6 +80,36 @@ test('a private team is left out of searches, and the pages of others stay full'
     expect((await by('POST', '../../v2/repository/index', {})).some(({ name }) => name === 'fraud')).toBe(
       by === member,
     )
+})
+
+test('editors see the schedules that tasks declare, and no arguments of a sensitive task', async () => {
+  const app = new Celeriac({ broker: await site.connect(), backend: 'memory://' })
+  onTestFinished(() => app.stop())
+  app.task('digest', z.tuple([]), () => 1, { schedule: { ...yearly, timezone: 'Europe/Berlin' } })
+  app.task('reset', z.tuple([z.string()]), () => 1, { sensitive: true })
+  await app.worker({ queues: ['mail'] })
+  const editor = await addUser({ default: 'editor' })
+  const declared = async (by = editor) => (await by('GET', 'schedules')).declared
+  await expect.poll(declared, patience).toEqual([{ task: 'digest', when: '0 2 1 1 * Europe/Berlin' }])
+
+  const target = { task: 'reset', args: ['hunter2'] }
+  const shown = await editor('POST', 'schedules', { name: 'reset', when: yearly, target })
+  expect(shown).toMatchObject({ target: { args: ['***'] }, arguments_hidden: true })
+  for (const change of [{ task: 'echo' }, { queue: 'mine' }, { args: ['***', 1] }])
+    await expect(
+      editor('PATCH', 'schedules/reset', { target: { ...shown.target, ...change } }),
+    ).rejects.toThrow('give all arguments')
+  const answers = [
+    await editor('PUT', 'schedules/reset', { when: yearly, target: shown.target }),
+    await editor('PATCH', 'schedules/reset', { target: { ...shown.target, priority: 1 } }),
+    await editor('POST', 'schedules/reset/dismiss'),
+    await editor('GET', 'schedules'),
+  ]
+  expect((await site.call('GET', 'schedules/reset')).target).toMatchObject({ ...target, priority: 1 })
+  expect(JSON.stringify([answers, await editor('DELETE', 'schedules/reset')])).not.toContain('hunter2')
+
+  await site.call('POST', 'teams/vault/moves', { objects: [{ kind: 'queue', name: 'mail' }] })
+  expect([await declared(), await declared(member)]).toEqual([undefined, [expect.anything()]])
 })
 
 test('a private team is closed to requests that read without a GET', async () => {

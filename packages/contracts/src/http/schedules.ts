@@ -224,7 +224,9 @@ export const scheduleSchema = named(
     arguments_hidden: z
       .literal(true)
       .exactOptional()
-      .describe('Present when `***` stands for the arguments of its task. Editors see them.'),
+      .describe(
+        'Present when `***` stands for the arguments of its task. Editors see them, and only admins if the task is `sensitive`.',
+      ),
     dag_name: z.string().optional().describe('Present if the target names a published DAG by its id.'),
     catch_up: scheduleSettingFields.catch_up,
     catch_up_limit: scheduleSettingFields.catch_up_limit,
@@ -263,7 +265,24 @@ export const scheduleSchema = named(
   }),
 )
 export type ScheduleView = z.output<typeof scheduleSchema>
-export const schedulePageSchema = pageSchema('SchedulePage', scheduleSchema)
+
+const declaredScheduleSchema = z.object({
+  task: z.string(),
+  when: z.string().describe('Such as `0 2 * * * Europe/Berlin` or `every 60s`.'),
+})
+export type DeclaredScheduleView = z.output<typeof declaredScheduleSchema>
+
+export const schedulePageSchema = named(
+  'SchedulePage',
+  z.object({
+    items: z.array(scheduleSchema),
+    next_cursor: z.string().nullable(),
+    declared: z
+      .array(declaredScheduleSchema)
+      .exactOptional()
+      .describe('On the first page: the schedules that the tasks of live workers declare in their code.'),
+  }),
+)
 
 export const previewScheduleBodySchema = named(
   'PreviewScheduleBody',
