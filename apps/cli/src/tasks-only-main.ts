@@ -1,6 +1,7 @@
 /** The command of the tasks-only package: workers, migrations, and the commands that need only a broker. */
 import { usageFault } from './cli-fault.ts'
 import { migrateCommand } from './commands/operations/migrate.ts'
+import { schedulesAloneCommand } from './commands/tasks/declared-schedules.ts'
 import { taskAloneCommand } from './commands/tasks/task-alone.ts'
 import { taskCommands } from './commands/tasks/tasks.ts'
 import { workerCommand } from './commands/workers/worker.ts'
@@ -12,7 +13,7 @@ import { cliVersion } from './version.ts'
 const buildProgram: BuildProgram = async (cli, [name = 'help']) => {
   const program = assemble(
     cli,
-    [workerCommand, migrateCommand, taskAloneCommand, taskCommands],
+    [workerCommand, migrateCommand, taskAloneCommand, taskCommands, schedulesAloneCommand],
     ['celeriac worker --import ./tasks.mjs'],
   )
   // The few commands fit on the first screen. `partitions` concerns only the DAG engine.

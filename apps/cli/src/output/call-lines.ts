@@ -35,6 +35,13 @@ const nameColumn: Column<{ readonly name: string | null }> = {
   shrinksTo: 16,
 }
 
+const tagsColumn: Column<TaskCallSummaryView> = {
+  title: 'tags',
+  value: ({ tags }) => tags?.join(', ') ?? '',
+  shrinksTo: 20,
+  isOptional: true,
+}
+
 const msText = (ms: number | null = null): string =>
   ms === null ? '' : ms < 1_000 ? `${Number(ms.toPrecision(ms < 10 ? 2 : 3))} ms` : durationText(ms)
 const errorText = (error: TaskCallSummaryView['error']): string =>
@@ -49,6 +56,7 @@ export const callTable = (calls: readonly TaskCallSummaryView[], io: Io): string
       { title: 'changed', value: (call) => localTime(call.changed_at) },
       { title: 'took', align: 'right', value: (call) => msText(call.runtime_ms), isOptional: true },
       { title: 'outcome', value: outcomeText, shrinksTo: 20, isOptional: true },
+      ...(calls.some(({ tags }) => tags?.length) ? [tagsColumn] : []),
       { title: 'queue', value: ({ queue }) => queue ?? '', isOptional: true },
       { title: 'worker', value: ({ worker }) => worker ?? '', isOptional: true },
     ],
@@ -56,8 +64,18 @@ export const callTable = (calls: readonly TaskCallSummaryView[], io: Io): string
     io,
   )
 
-const outcomeText = ({ retried_as: retriedAs, error, reason, result }: TaskCallSummaryView): string =>
-  `${retriedAs === null ? '' : '(retried) '}${errorText(error) || oneLine(reason ?? result ?? '')}`
+const waitWords: Readonly<Record<string, string>> = { waitFor: 'event', call: 'child' }
+
+const outcomeText = ({
+  retried_as: retriedAs,
+  waits_for: kinds,
+  error,
+  reason,
+  result,
+}: TaskCallSummaryView): string =>
+  kinds?.length
+    ? `waits for ${kinds.map((kind) => waitWords[kind] ?? kind).join(', ')}`
+    : `${retriedAs === null ? '' : '(retried) '}${errorText(error) || oneLine(reason ?? result ?? '')}`
 
 export function* callLines(call: TaskCallView, io: Io): Generator<string> {
   const facts = {
@@ -66,6 +84,7 @@ export function* callLines(call: TaskCallView, io: Io): Generator<string> {
     queue: call.queue,
     args: call.args,
     kwargs: call.kwargs,
+    tags: call.tags?.join(', '),
     result: call.result,
     sent: localTime(call.sent_at),
     eta: localTime(call.eta),

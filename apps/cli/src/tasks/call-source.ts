@@ -85,5 +85,5 @@ export async function withCalls(
   const scheduler = await findScheduler(flags, cli)
   if (scheduler !== null) return work(scheduler, scheduler)
   const { serveFailures } = await import('./journal-calls.ts')
-  return withJournal(flags, ({ failures }) => work(serveFailures(failures), null))
+  return withJournal(flags, (app) => work(serveFailures(app), null))
 }

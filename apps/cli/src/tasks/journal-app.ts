@@ -7,9 +7,8 @@ import {
   Celeriac,
   describeDurableCall,
   emitEvent,
-  loadTaskApp,
+  importTaskApp,
   type DurableCallDescription,
-  type TaskApp,
   type TaskValue,
 } from '@celeriac/tasks'
 import { chosenBrokerUrl, requireBrokerUrl, type callConfigSchema } from '../broker-config.ts'
@@ -22,6 +21,7 @@ type Settings = LoadedConfig<typeof callConfigSchema> & {
 /** An application as the `task` commands reach it without a scheduler. */
 export interface JournalApp {
   readonly failures: FailureList
+  readonly calls: Pick<Celeriac, 'findCall' | 'waiting'>
   findFailure(id: string): Promise<TaskCallView | null>
   describe(id: string): Promise<DurableCallDescription | null>
   emit(event: string, value: TaskValue): Promise<boolean>
@@ -29,7 +29,8 @@ export interface JournalApp {
 }
 
 export async function openJournalApp(settings: Settings): Promise<JournalApp> {
-  const { limits, codec, broker: own } = await loadApp(settings)
+  const app = await loadApp(settings)
+  const { limits, codec, broker: own } = await app.forWorker()
   if (limits?.journal.isAvailable !== true || limits.journal.inMemory !== null)
     throw new CliFault('config', 'this application has no store for failures, steps and events', {
       hint: 'give it a redis:// or postgres:// backend or limitStore, and name it with --import or --result-backend',
@@ -51,14 +52,15 @@ export async function openJournalApp(settings: Settings): Promise<JournalApp> {
   })
   return {
     failures,
+    calls: app,
     findFailure: (id) => failures.find(id).then((found) => (found ? toCallView(readRecord(found)) : null)),
     describe: (id) => describeDurableCall(journal, id),
     emit: (event, value) => emitEvent(journal, event, value),
-    stop: async () => void (await Promise.all([journal.stop(), adapter.stop()])),
+    stop: async () => void (await Promise.all([app.stop(), adapter.stop()])),
   }
 }
 
-function loadApp(settings: Settings): Promise<TaskApp> {
+async function loadApp(settings: Settings): Promise<Celeriac> {
   const { import: modules, amqpUrl, queuePrefix: prefix, resultBackend } = settings.config
   const { origins } = settings
   const hasUrlFlag = [origins.brokerUrl, origins.amqpUrl, origins.resultBackend].includes('flag')
@@ -66,7 +68,7 @@ function loadApp(settings: Settings): Promise<TaskApp> {
     throw usageFault(
       'the application of --import or CELERIAC_IMPORT has its own URLs; give either it or the URLs',
     )
-  if (modules.length > 0) return loadTaskApp(modules)
+  if (modules.length > 0) return (await importTaskApp(modules)).exported as Celeriac
   const broker = chosenBrokerUrl(settings) ?? amqpUrl
   if (broker === null)
     throw usageFault('name your application with --import ./tasks.mjs, or its broker with --broker-url')
@@ -74,5 +76,5 @@ function loadApp(settings: Settings): Promise<TaskApp> {
     broker,
     prefix,
     ...(resultBackend !== null && { backend: resultBackend }),
-  }).forWorker()
+  })
 }

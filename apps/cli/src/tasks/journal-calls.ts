@@ -11,13 +11,16 @@ import {
   type ListedFailure,
 } from '@celeriac/queue/failures'
 import { usageFault } from '../cli-fault.ts'
+import type { JournalApp } from './journal-app.ts'
+import { listWaiting } from './waiting-calls.ts'
 
 export type CallSource = Pick<Client, 'listTaskCalls' | 'retryTaskCall' | 'retryTaskCalls'>
 
 const defaultLimit = 50
 
-export const serveFailures = (failures: FailureList): CallSource => ({
+export const serveFailures = ({ failures, calls }: JournalApp): CallSource => ({
   async listTaskCalls({ limit = defaultLimit, cursor, state, ...given } = {}) {
+    if (state === 'waiting') return listWaiting(calls, given, Number(limit), cursor)
     const filter = { ...given, state: state?.split(',') as CallState[] | undefined }
     return mapPage(select(failures, filter, cursor), Number(limit), (each) => toSummary(readRecord(each)))
   },
@@ -62,7 +65,9 @@ function select(
   method: 'list' | 'listOldestFirst' = 'list',
 ): AsyncIterable<ListedFailure> {
   if (filter.state?.some((state) => state !== 'failed' && state !== 'rejected') === true)
-    throw usageFault('without a scheduler, only failed and rejected calls are kept; leave out --state')
+    throw usageFault(
+      'without a scheduler, only failed and rejected calls are kept; leave out --state, or list --state waiting alone',
+    )
   if (cursor === undefined) return failures[method](filter)
   const [, at, key] = /^(\d{1,16})\.([\w-]+)$/.exec(cursor) ?? []
   if (key === undefined) throw usageFault('--cursor takes the next_cursor of an earlier list')

@@ -1,6 +1,8 @@
 import { silentLogger } from '@celeriac/runtime'
 import { Celeriac, chord } from '@celeriac/tasks'
 import { createTestDatabase, useTestRedis } from '@celeriac/testkit'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { jsonOutputs, runCommandLine } from '../../src/index.ts'
@@ -111,4 +113,43 @@ test('callers that declare no tasks count a sleeping call without a worker', asy
   expect(own.out).toMatch(/limited +0[^]*sleeping +1/)
   expect(other.out).toMatch(/running +0\npaused/)
   expect((await count('celery', '--import', './tasks.mjs')).err).toContain('has its own URLs')
+})
+
+test('an imported application lists its waiting calls, its failures by tag, and its schedules', async () => {
+  const { broker } = await setUp('Redis')
+  const folder = await mkdtemp(join(import.meta.dirname, 'tmp-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const module = join(folder, 'tasks.mjs')
+  await writeFile(
+    module,
+    `import { Celeriac } from '@celeriac/tasks'
+    import { z } from 'zod'
+    export const app = new Celeriac({ broker: ${JSON.stringify(broker)} })
+    const flow = async ([team], context) => team === 'b' ? context.waitFor('paid') : Promise.reject(new Error('no'))
+    app.task('flow', z.tuple([z.string()]), flow, { durable: true, tags: ([team]) => [team, 'x\\u001b[8m'] })
+    app.task('digest', z.tuple([]), () => 1, { schedule: { cron: '0 2 1 1 *' } })`,
+  )
+  const { app } = await import(module)
+  onTestFinished(() => app.stop())
+  await app.worker()
+  const [failed, waiting] = [await app.sendTask('flow', ['a']), await app.sendTask('flow', ['b'])]
+  const delayed = await app.sendTask('flow', ['c'], {}, { countdown: 600 })
+  await expect.poll(() => app.findCall(waiting.id), patience).toMatchObject({ state: 'waiting' })
+  await expect.poll(async () => (await app.failures().next()).value?.id, patience).toBe(failed.id)
+  await app.stop()
+  const run = async (...args: string[]) => {
+    const io = recordedIo()
+    const interrupt = { signal: () => new AbortController().signal, isInterrupted: () => false }
+    await runCommandLine([...args, '--import', module], { io: { ...io, columns: 200 }, interrupt })
+    return [...io.outLines, ...io.errLines].join('\n')
+  }
+  expect(await run('task', 'list', '--tag', 'a')).toMatch(/failed .*a, x\\u001b/)
+  expect(await run('task', 'list', '--tag', 'b')).toBe('no failures match')
+  expect(await run('task', 'list', '--state', 'waiting', '--tag', 'b')).toMatch(
+    /flow +waiting .*waits for event/,
+  )
+  const page = JSON.parse(await run('task', 'list', '--state', 'waiting', '--json'))
+  expect(jsonOutputs['task list'].schema.parse(page).items).toMatchObject([{ id: waiting.id }])
+  expect(await run('task', 'show', delayed.id)).toBe('flow: delayed\narguments: ["c"]\ntags: c, x\\u001b[8m')
+  expect(await run('schedules', 'list')).toMatch(/digest +0 2 1 1 \* UTC/)
 })

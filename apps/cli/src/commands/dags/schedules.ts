@@ -12,6 +12,7 @@ import {
   zoneOf,
 } from '../../output/schedule-tables.ts'
 import { withPage, type PageFlags, paramOption, wholeNumber } from '../options.ts'
+import { declaredTable, importOption, printDeclared } from '../tasks/declared-schedules.ts'
 import { scheduleBody, type AddFlags } from './schedule-body.ts'
 
 export const scheduleCommands: AddCommands = (program, cli) => {
@@ -23,15 +24,18 @@ export const scheduleCommands: AddCommands = (program, cli) => {
   withPage(defineClientCommand(schedules, 'list', { json: 'schedulePage' }))
     .description('list schedules by name, with their next due times in their time zones')
     .examples('celeriac schedules list -n 200')
-    .action(async (flags: PageFlags) => {
+    .option(...importOption)
+    .action(async (flags: PageFlags & { readonly import?: string }) => {
+      if (flags.import !== undefined) return printDeclared(flags.import, flags, cli)
       const client = await connect(flags)
       const { limit, cursor } = flags
       const page = await client.listSchedules({ team: await loadTeam(flags), limit, cursor })
+      const tables = [scheduleTable(page.items, io), declaredTable(page.declared ?? [], io)].filter(Boolean)
       printResult(
         io,
         flags,
         page,
-        () => scheduleTable(page.items, io) || 'no schedules; create one with celeriac schedules add',
+        () => tables.join('\n\n') || 'no schedules; create one with celeriac schedules add',
       )
     })
 

@@ -13,7 +13,7 @@ export const taskAloneCommand: AddCommands = (program, given) => {
     .examples('celeriac task list --import ./tasks.mjs')
   for (const add of [taskListCommand, taskRetryCommand, taskEmitCommand]) add(task, cli)
   defineCallCommand(task, 'show', { json: 'journalCall' }, cli)
-    .description("show a call's failure, its steps and what it waits for")
+    .description("show a call's state, its failure, its steps and what it waits for")
     .examples(`celeriac task show ${exampleId} --import ./tasks.mjs`)
     .argument('<id>', 'id of the call')
     .action((id: string, flags: RemoteFlags) => showFromJournal(id, flags, cli))

@@ -48,6 +48,7 @@ export const withFilters = (command: CliCommand): CliCommand =>
       `only these states, separated by commas: ${callStates.join(', ')}`,
       collectStates,
     )
+    .option('--tag <tag>', 'only calls with exactly this tag')
     .option('--error <text>', 'only calls whose error type or message contains this text')
     .option('--error-type <class>', 'only calls whose error has exactly this class')
     .option(
@@ -64,6 +65,7 @@ export const toFilter = ({
   since,
   until,
   state,
+  tag,
   error,
   errorType,
   search,
@@ -76,6 +78,7 @@ export const toFilter = ({
   since,
   until,
   state,
+  tag,
   error,
   error_type: errorType,
   search,

@@ -30,15 +30,29 @@ export const taskListCommand: AddCommands = (task, cli) => {
   const { io } = cli
   withFilters(withPage(defineCallCommand(task, 'list', { json: 'taskCallPage' }, cli)))
     .description(
-      'list recorded calls of plain tasks, the most recently changed first; without a scheduler, the failures',
+      'list recorded calls of plain tasks, the most recently changed first; without a scheduler, the failures or the waiting durable calls',
     )
-    .commonOptions('--name', '--queue', '--state', '--since', '--error', '--search', '--limit', '--import')
+    .commonOptions(
+      '--name',
+      '--queue',
+      '--state',
+      '--tag',
+      '--since',
+      '--error',
+      '--search',
+      '--limit',
+      '--import',
+    )
     .examples('celeriac task list --name shop.charge --state failed --since 2h')
     .action((flags: FilterFlags & PageFlags) =>
       withCalls(flags, cli, async (calls, client) => {
         const { limit, cursor, state } = flags
         const page = await calls.listTaskCalls({ ...toFilter(flags), state: state?.join(','), limit, cursor })
-        const text = callTable(page.items, io) || (await explainNothing(client))
+        const text =
+          callTable(page.items, io) ||
+          (client === null && state?.[0] === 'waiting'
+            ? 'no durable calls wait'
+            : await explainNothing(client))
         printResult(io, flags, page, () => text)
         if (page.is_sampled === true && flags.json !== true)
           io.err('some successes were sampled out; celeriac task stats counts them all')
