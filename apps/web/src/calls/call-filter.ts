@@ -8,6 +8,7 @@ export type Age = keyof typeof ages
 export const filterKeys = [
   'search',
   'name',
+  'tag',
   'error_type',
   'state',
   'retried',

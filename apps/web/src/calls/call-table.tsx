@@ -22,6 +22,13 @@ export const WorkerLink = ({ worker }: Pick<Call, 'worker'>) =>
     </Link>
   )
 
+export const TagLinks = ({ tags }: Pick<Call, 'tags'>) =>
+  tags?.map((tag) => (
+    <Link key={tag} to="/tasks" search={{ tag }}>
+      <Tag>{tag}</Tag>{' '}
+    </Link>
+  ))
+
 export function RunTime({ call }: { readonly call: Pick<Call, 'state' | 'runtime_ms' | 'started_at'> }) {
   const { duration } = useFormats()
   if (call.state === 'running') return <Took from={call.started_at} to={null} />
@@ -41,7 +48,14 @@ function Outcome({ call }: { readonly call: Call }) {
   const reasonText = useReasonText('ended')
   const { error, reason, result, eta } = call
   const due = call.state === 'waiting' && eta !== null ? t('list.due', { time: short(eta) }) : null
-  const text = error ? `${error.type}: ${error.message}` : reason ? reasonText(reason) : (result ?? due)
+  const waits = call.waits_for?.map((kind) => t(`list.waits.${kind as 'sleep'}`, kind)).join(', ')
+  const text = waits
+    ? waits
+    : error
+      ? `${error.type}: ${error.message}`
+      : reason
+        ? reasonText(reason)
+        : (result ?? due)
   return (
     <span title={text ?? undefined} className={styles['result']} data-error={error !== null || undefined}>
       {call.retried_as !== null && <Tag>{t('list.retried')}</Tag>}
@@ -69,7 +83,7 @@ export function CallTable({ label, calls, filter, selection }: CallTableProps) {
       isCut: true,
       cell: (call) => (
         <>
-          <CallLink call={call} />{' '}
+          <CallLink call={call} /> <TagLinks tags={call.tags} />
           <code className={styles['arguments']} title={joinArguments(call)}>
             {joinArguments(call)}
           </code>

@@ -126,7 +126,7 @@ export async function followDurableCall(scene: Scene): Promise<void> {
       await context.waitFor('coupon:42', { timeout: 0 })
       return context.waitFor('form:42', { timeout: 86_400 })
     },
-    { durable: true },
+    { durable: true, tags: () => [markup] },
   )
   await app.worker({ queues: ['durable'] })
   const { id } = await post<{ id: string }>(platform, 'task-calls', { name: 'onboard', queue: 'durable' })
@@ -139,6 +139,12 @@ export async function followDurableCall(scene: Scene): Promise<void> {
   await see(row('coupon:42'), 'timed out')
   await see(row('create'), `{'name': '${markup}', 'password': '***'}`)
   expect(await console.findings()).toEqual([])
+
+  await page.getByRole('link', { name: markup }).click()
+  await page.waitForURL('**/tasks?tag=*')
+  await expect.poll(() => rows(page).allInnerTexts()).toEqual([expect.stringContaining('waits for an event')])
+  expect(await page.locator('main img').count()).toBe(0)
+  await page.goBack()
 
   await app.emit('form:42', 'signed')
   await see(row('form:42'), "'signed'")

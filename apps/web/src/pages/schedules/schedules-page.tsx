@@ -1,4 +1,4 @@
-import type { ScheduleView } from '@celeriac/contracts/http'
+import type { DeclaredScheduleView, ScheduleView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { CalendarPlus, CirclePause, CirclePlay, Pencil, Trash2, Zap } from 'lucide-react'
 import { useEffect, useState } from 'react'
@@ -14,7 +14,7 @@ import { Fault } from '../../ui/fault.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
-import { Page } from '../../ui/page.tsx'
+import { Card, Page } from '../../ui/page.tsx'
 import { Table, type Column } from '../../ui/table.tsx'
 import { ScheduleDetails, ScheduleTarget } from './schedule-details.tsx'
 import { ScheduleDialog } from './schedule-dialog.tsx'
@@ -39,6 +39,7 @@ export function SchedulesPage() {
   )
   const wanted = search.trim().toLowerCase()
   const { items, hasNextPage, fetchNextPage } = schedules
+  const { declared = [] } = (schedules.data?.pages[0] ?? {}) as { declared?: DeclaredScheduleView[] }
   // The search is done here, so it needs all pages.
   useEffect(() => {
     if (wanted !== '' && hasNextPage) void fetchNextPage()
@@ -100,6 +101,7 @@ export function SchedulesPage() {
       </Loaded>
       <More of={schedules} />
       {items.length > 0 && <p className="hint">{t('common:times', { zone })}</p>}
+      <Declared schedules={declared.filter(({ task }) => task.toLowerCase().includes(wanted))} />
       {chosen !== '' && <Details key={chosen} name={chosen} onClose={() => choose('')} />}
       {(edited !== null || (forDag !== '' && whyNot === null)) && (
         <ScheduleDialog
@@ -112,6 +114,31 @@ export function SchedulesPage() {
         />
       )}
     </Page>
+  )
+}
+
+function Declared({ schedules }: { readonly schedules: readonly DeclaredScheduleView[] }) {
+  const { t } = useTranslation('schedules')
+  if (schedules.length === 0) return null
+  const linkOf = ({ task }: DeclaredScheduleView) => (
+    <Link to="/tasks" search={{ name: task }}>
+      {task}
+    </Link>
+  )
+  const columns: readonly Column<DeclaredScheduleView>[] = [
+    { title: t('declared.task'), cell: linkOf },
+    { title: t('when'), cell: ({ when }) => <code>{when}</code> },
+  ]
+  return (
+    <Card title={t('declared.title')}>
+      <Table
+        label={t('declared.title')}
+        rows={schedules}
+        keyOf={({ task, when }) => task + when}
+        columns={columns}
+      />
+      <p className="hint">{t('declared.hint')}</p>
+    </Card>
   )
 }
 

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useMay } from '../../api/session.ts'
 import { CallState, unfinishedStates, useReasonText } from '../../calls/call-state.tsx'
-import { RunTime, WorkerLink } from '../../calls/call-table.tsx'
+import { RunTime, TagLinks, WorkerLink } from '../../calls/call-table.tsx'
 import { CodeBlock } from '../../ui/code-block.tsx'
 import { CopyButton } from '../../ui/copy-button.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
@@ -128,6 +128,7 @@ function CallFacts({ call }: OfCall) {
   ]
   for (const [key, at] of Object.entries(times))
     if (at !== null) facts.push([t(`field.${key as keyof typeof times}`), <When key={key} at={at} />])
+  if (call.tags?.length) facts.push([t('field.tags'), <TagLinks key="tags" tags={call.tags} />])
   if (run)
     facts.unshift([
       t('field.run'),

@@ -4,6 +4,7 @@ import { ToggleButton, ToggleButtonGroup } from 'react-aria-components'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
+import { useMay } from '../../api/session.ts'
 import { useSearchChange } from '../../app/search.ts'
 import { ages, filterKeys, isAge, resolveFilter, type CallFilter } from '../../calls/call-filter.ts'
 import { callLook, callStates } from '../../calls/call-state.tsx'
@@ -24,6 +25,7 @@ export interface CallFiltersProps {
 export function CallFilters({ filter, isForStats = false }: CallFiltersProps) {
   const { t } = useTranslation('tasks')
   const change = useSearchChange()
+  const maySeeTags = useMay('editor')
   // Suggestions cost requests to the broker, so they wait until a field is used.
   const [suggests, setSuggests] = useState(false)
   const queues = useTaskQueues(!suggests).map(({ queue }) => queue)
@@ -31,7 +33,7 @@ export function CallFilters({ filter, isForStats = false }: CallFiltersProps) {
     isOff: !suggests,
   }).data?.items.map(({ name }) => name)
   const field = (
-    key: 'search' | 'name' | 'error_type' | 'queue' | 'worker',
+    key: 'search' | 'name' | 'tag' | 'error_type' | 'queue' | 'worker',
     suggestions?: readonly string[],
   ) => (
     <div className={styles[key === 'search' ? 'search' : 'field']}>
@@ -54,6 +56,7 @@ export function CallFilters({ filter, isForStats = false }: CallFiltersProps) {
       {!isForStats && field('search')}
       {(isForStats || filter.name !== undefined) && field('name')}
       {filter.error_type !== undefined && field('error_type')}
+      {!isForStats && (maySeeTags || filter.tag !== undefined) && field('tag')}
       {field('queue', queues)}
       {field('worker', workers ?? [])}
       <Period filter={filter} unset={isForStats ? '24h' : 'any'}>
