@@ -10,6 +10,7 @@ import { emitEvent } from '../durable/events.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import type { FailedCall, FailureFilter } from '../failures/failed-call.ts'
 import { addRetries, findRetryResult } from '../failures/retry/retry-marks.ts'
+import { HistoryPolicies } from '../history/history-options.ts'
 import { AppLimits } from '../limits/app-limits.ts'
 import type { LookupDeps } from '../lookup/find-calls.ts'
 import type { FoundCall, WaitingFilter } from '../lookup/found-call.ts'
@@ -201,7 +202,8 @@ export class Celeriac {
   /** Lists the calls that have failed and were not retried, by default newest first. @throws AppError CONFIG_INVALID, STORE_UNAVAILABLE */
   async *failures(filter: FailureFilter = {}): AsyncGenerator<FailedCall, void> {
     const { listFailedCalls } = await import('../failures/app-failures.ts')
-    yield* listFailedCalls(filter, this.#connections, this.#limits.journal, (id) => this.result(id))
+    const policies = new HistoryPolicies(this.#options, this.#tasks)
+    yield* listFailedCalls(filter, this.#connections, this.#limits.journal, (id) => this.result(id), policies)
   }
 
   /** Restores a result from its JSON, with the steps before it. */

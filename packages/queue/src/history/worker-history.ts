@@ -16,13 +16,13 @@ import type { AppError, CallError, Clock, Delivery } from '@celeriac/core'
 import { errorTypeOf } from '@celeriac/runtime'
 import { waitedHeader, type JournalState } from '../durable/journal-records.ts'
 import { answersStep } from '../failures/answers-step.ts'
+import { describeInput } from '../failures/failure-input.ts'
 import type { FailureWriter } from '../failures/failure-writer.ts'
 import { describeForRetry } from '../failures/retry/retried-identity.ts'
 import { unknownTaskLabel } from '../worker/plain/metrics.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { Settlement, TaskEnd } from '../worker/plain/settling/settlement.ts'
 import { attemptRecord, toInstant } from './attempt-record.ts'
-import { encodeInput } from './call-input.ts'
 import { CallRecords, type CallRecord, type CallRecordsOptions } from './call-records.ts'
 import { HistoryPolicies, type HistorySettings, type KnownTasks } from './history-options.ts'
 import { afterUnref, HistorySender, type HistorySenderOptions } from './history-sender.ts'
@@ -229,9 +229,10 @@ export class WorkerHistory {
   async #keep(task: PlainTask, build: () => HistoryRecord): Promise<void> {
     try {
       if (answersStep(task.call) || this.failures === null) return
-      const input = encodeInput(readSentCall(task, this.codec), this.policies)
+      const record = build()
+      const input = describeInput(record, readSentCall(task, this.codec), this.policies)
       await this.failures.add(
-        { ...build(), kept: describeForRetry(task), input, identity: task.call.headers[callHeader] },
+        { ...record, kept: describeForRetry(task), input, identity: task.call.headers[callHeader] },
         callKeyOf(task.call),
       )
     } catch (error) {

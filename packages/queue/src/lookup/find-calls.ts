@@ -50,7 +50,7 @@ export async function findCall(id: string, deps: LookupDeps): Promise<FoundCall>
   const { connections, limits } = deps
   const [sightings, revocation] = await Promise.all([search(id, deps), connections.revocations.find(id)])
   let call = toFoundCall(id, sightings)
-  const madeAt = sightings.find(({ identity }) => identity)?.identity?.time ?? 0
+  const madeAt = sightings.find(({ identity }) => identity)?.identity?.instance.appliedAt ?? 0
   // The call stays where it is until a worker discards it, but it will not run.
   if (
     revocation?.isReplaced === false &&
@@ -78,6 +78,7 @@ async function search(id: string, deps: LookupDeps): Promise<readonly Sighting[]
   ).findMessages?.({
     id,
     queues: [...connections.listQueues(), ...known.flatMap(({ queue }) => queue ?? [])],
+    instance: first !== undefined && hasEnded(first) ? undefined : instance?.text,
     madeAt: time ?? undefined,
     dueAt: known.find(({ dueAt }) => dueAt)?.dueAt?.getTime(),
   })
@@ -125,7 +126,7 @@ async function readStores(id: string, reader: Reader, deps: LookupDeps): Promise
     ...[...(copies?.values() ?? []), ...(meta ? [meta] : [])]
       .map((each) => ofResult(each, reader))
       .filter(hasEnded),
-    ...(failure ? [{ ...ofFailure(failure), isCertain: !mayHideSuccess }] : []),
+    ...(failure ? [{ ...ofFailure(failure, reader), isCertain: !mayHideSuccess }] : []),
     ...(parked?.sightings ?? []),
     ...(lined ?? [])
       .map((each) => ofLinedCall(each, reader))

@@ -11,6 +11,7 @@ import type {
 } from '@celeriac/core'
 import { describeSteps } from '../durable/describe-call.ts'
 import { JournalState } from '../durable/journal-records.ts'
+import { readInput } from '../failures/failure-input.ts'
 import { readRecord } from '../failures/stored-failure.ts'
 import { encodeInput, findTags } from '../history/call-input.ts'
 import type { CallRecord } from '../history/call-records.ts'
@@ -151,29 +152,12 @@ export function ofRecord(id: string, { result }: TaskMeta, { now }: Reader): Sig
   }
 }
 
-export function ofFailure(failure: StoredFailure): Sighting {
-  const {
-    id,
-    name: task,
-    queue = null,
-    retries,
-    tags,
-    input = 'null',
-    identity: text,
-    at,
-  } = readRecord(failure)
+export function ofFailure(failure: StoredFailure, { policies, codec }: Reader): Sighting {
+  const record = readRecord(failure)
+  const { id, name: task, queue = null, retries, identity: text, at: endedAt } = record
+  const facts = { task, queue, retries, tags: record.tags ?? [], input: readInput(record, policies, codec) }
   const identity = text === undefined ? text : parseIdentity(text, id)
-  return {
-    state: 'failed',
-    isCertain: true,
-    identity,
-    endedAt: at,
-    task,
-    queue,
-    retries,
-    tags: tags ?? [],
-    input: decodeJson(input),
-  }
+  return { ...facts, state: 'failed', isCertain: true, identity, endedAt }
 }
 
 /** Python's calls have no time. One that is still in a queue is then taken for the latest. */
@@ -197,7 +181,8 @@ export function selectLatest(all: readonly Sighting[]): readonly Sighting[] {
 }
 
 export function toFoundCall(id: string, sightings: readonly Sighting[]): FoundCall {
-  const [{ state = 'unknown', isCertain = false, dueAt = null, waitsFor = [] } = {}] = sightings
+  const first: Sighting = sightings[0] ?? { state: 'unknown', isCertain: false }
+  const { state, isCertain, dueAt = null, waitsFor = [] } = first
   const pick = <Key extends keyof FoundCall>(key: Key): NonNullable<Sighting[Key]> | null =>
     sightings.find((each) => (each[key] ?? null) !== null)?.[key] ?? null
   const tags = sightings.find((each) => each.tags?.length)?.tags ?? []

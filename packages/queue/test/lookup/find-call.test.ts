@@ -154,7 +154,7 @@ it.each([
   [() => JSON.parse('hunter2'), []],
   [() => Promise.reject(new Error('hunter2')), []],
   [() => ['a', 'a', '', null, 'x'.repeat(129), 'a\0', 'b'], ['a', 'b']],
-  [() => [...'abcdefghijk'], [...'abcdefghij']],
+  [() => 'abcdefghijk'.split(''), 'abcdefghij'.split('')],
 ])('runs a call whose tags are faulty, and warns once (%#)', async (faulty, kept) => {
   const { app, logs, startWorker, pass } = await flowApp()
   const task = app.task('odd', schema, () => 1, { tags: faulty })
@@ -164,4 +164,32 @@ it.each([
   expect(await app.findCall(id)).toMatchObject({ state: 'succeeded', tags: kept })
   expect(logs).toMatchObject([{ task: 'odd', msg: expect.stringContaining('lacks some of its tags') }])
   expect(JSON.stringify(logs)).not.toContain('hunter2')
+})
+
+it('is not certain of an unknown id if a call may be in an outbox, or run without its message', async () => {
+  const app = new Celeriac({ broker: 'redis://127.0.0.1:1', outbox: 'postgres://127.0.0.1:1/none' })
+  const queue = await createTestQueue(app)
+  onTestFinished(() => queue.restore())
+  expect(await app.findCall('nobody')).toMatchObject({ state: 'unknown', isCertain: false })
+  const { app: early, work, startWorker, pass } = await flowApp()
+  const declare = (name, options) =>
+    early.task(name, z.tuple([]), () => work(500), { acksLate: false, ...options })
+  const [silent, tracked] = [
+    await declare('silent', {}).delay(),
+    await declare('tracked', { trackStarted: true }).delay(),
+  ]
+  await startWorker()
+  await pass(100)
+  expect(await early.findCall(silent.id)).toMatchObject({ state: 'unknown', isCertain: false })
+  expect(await early.findCall(tracked.id)).toMatchObject({ state: 'running' })
+})
+
+it('takes a fetched call for running, without certainty, if its worker does not answer', async () => {
+  const { app, job, connect, pass } = await flowApp()
+  const { id } = await job.delay('a')
+  await (await connect()).consume({ queue: 'celery', prefetch: 1, onDelivery: () => {} })
+  await pass(100)
+  let call
+  void app.findCall(id).then((found) => (call = found))
+  await expect.poll(() => pass(300).then(() => call)).toMatchObject({ state: 'running', isCertain: false })
 })

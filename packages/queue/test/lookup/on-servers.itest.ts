@@ -6,7 +6,8 @@ import { notingApp, openServers } from '../revocation/deployments.ts'
 const tags = ([team]) => [team]
 
 it.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)('finds calls in every state on %s', async (kind) => {
-  const { app, note } = notingApp({ ...(await openServers(kind)), delayQueueType: 'classic' })
+  const servers = { ...(await openServers(kind)), delayQueueType: 'classic' }
+  const { app, note } = notingApp(servers)
   const isRedis = kind === 'Redis'
   let open
   const gate = new Promise((resolve) => (open = resolve))
@@ -28,6 +29,10 @@ it.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)('finds calls in every st
     delayed,
   ])
   expect(await app.findCall('nobody')).toMatchObject({ state: 'unknown', isCertain: isRedis })
+  // A caller that does not declare the task writes no record, as in Python.
+  const caller = notingApp({ ...servers, trackPending: false }).app
+  const { id } = await caller.sendTask('flow', ['e'])
+  expect(await app.findCall(id)).toMatchObject(isRedis ? queued : { state: 'unknown', isCertain: false })
   await app.worker({ concurrency: 2 })
   await expect
     .poll(look)
@@ -38,6 +43,7 @@ it.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)('finds calls in every st
       delayed,
     ])
   expect((await app.waiting({ tag: 'c' }).next()).value).toMatchObject({ id: calls[2].id, task: 'flow' })
+  await expect.poll(() => app.findCall(id)).toMatchObject({ state: 'waiting', tags: ['e'] })
   open()
   await app.emit('go')
   const succeeded = { state: 'succeeded', isCertain: true }
