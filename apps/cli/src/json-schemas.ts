@@ -224,10 +224,7 @@ export const journalCallSchema = z.object({
   retried_as: z.string().nullable().describe('The id of its retry.'),
   is_certain: z.boolean().describe('False if `state` is only the last one recorded.'),
   tags: z.array(z.string()),
-  input_json: z
-    .string()
-    .nullable()
-    .describe('The arguments as masked JSON text. Null if they are private or not kept.'),
+  input: z.unknown().describe('The arguments, masked. Null if they are private or not kept.'),
   failure: taskCallSchema.nullable().describe('Null unless the call is in the list of failures.'),
   steps: z.array(taskCallStepSchema),
 })

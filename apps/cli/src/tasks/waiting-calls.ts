@@ -1,4 +1,5 @@
 import type { TaskCallFilter, TaskCallPageView, TaskCallSummaryView } from '@celeriac/contracts/http'
+import { toSummary as summarizeRecord } from '@celeriac/queue/failures'
 import type { Celeriac, FoundCall } from '@celeriac/tasks'
 import { usageFault } from '../cli-fault.ts'
 
@@ -27,37 +28,18 @@ export async function listWaiting(
 
 const stepKinds: Readonly<Record<string, string>> = { event: 'waitFor', child: 'call' }
 
-const toSummary = ({ id, task, queue, retries, tags, dueAt, waitsFor }: FoundCall): TaskCallSummaryView => ({
-  ...{
-    worker: null,
-    sent_at: null,
-    started_at: null,
-    finished_at: null,
-    runtime_ms: null,
-    reason: null,
-    result: null,
-  },
-  ...{
-    error: null,
-    root_id: null,
-    parent_id: null,
-    group_id: null,
-    retry_of: null,
-    retried_as: null,
-    revoked_at: null,
-  },
+function toSummary({
   id,
-  name: task,
+  task: name,
   queue,
-  attempt: retries ?? 0,
-  state: 'waiting',
-  eta: dueAt?.toISOString() ?? null,
-  changed_at: new Date(
-    Math.max(...waitsFor.map(({ since }) => Number(since)), 0) || Date.now(),
-  ).toISOString(),
-  source: 'record',
-  args: null,
-  kwargs: null,
-  tags: [...tags],
-  waits_for: [...new Set(waitsFor.map(({ kind }) => stepKinds[kind] ?? kind))],
-})
+  retries,
+  tags,
+  dueAt,
+  waitsFor,
+}: FoundCall): TaskCallSummaryView {
+  const at = Math.max(0, ...waitsFor.map(({ since }) => Number(since))) || Date.now()
+  const record = { id, name: name ?? '', queue, retries: retries ?? 0, nesting: 0, at, eta: dueAt?.getTime() }
+  const kinds = [...new Set(waitsFor.map(({ kind }) => stepKinds[kind] ?? kind))]
+  const summary = summarizeRecord({ ...record, state: 'waiting', tags: [...tags] })
+  return { ...summary, state: 'waiting', finished_at: null, error: null, waits_for: kinds }
+}

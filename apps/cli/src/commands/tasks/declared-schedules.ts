@@ -20,11 +20,13 @@ export const declaredTable = (declared: readonly DeclaredScheduleView[], io: Io)
   )
 
 export async function printDeclared(module: string, flags: RemoteFlags, { io }: Cli): Promise<void> {
-  const { describeSchedule, loadTaskApp } = await import('@celeriac/tasks')
+  const { loadTaskApp } = await import('@celeriac/tasks')
   const { tasks } = await loadTaskApp([module])
   const declared = tasks.names().flatMap((task) => {
     const schedule = tasks.find(task)?.options.schedule
-    return schedule === undefined ? [] : { task, when: describeSchedule(schedule) }
+    if (schedule === undefined) return []
+    const { cron, timezone = 'UTC', every } = schedule
+    return { task, when: cron === undefined ? `every ${every}s` : `${cron} ${timezone}` }
   })
   const page = { items: [], next_cursor: null, declared }
   printResult(io, flags, page, () => declaredTable(declared, io) || 'no task declares a schedule')

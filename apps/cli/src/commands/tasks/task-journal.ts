@@ -1,5 +1,5 @@
 import type { TaskCallStepView } from '@celeriac/contracts/http'
-import type { DurableCallDescription, TaskValue } from '@celeriac/tasks'
+import type { DurableCallDescription } from '@celeriac/tasks'
 import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../../cli.ts'
 import { CliFault } from '../../cli-fault.ts'
 import { defineCommand } from '../../define-command.ts'
@@ -8,6 +8,7 @@ import { legible } from '../../output/legible.ts'
 import { stepTable } from '../../output/step-table.ts'
 import type { journalCallSchema } from '../../json-schemas.ts'
 import { journalConfigSchema, withJournal } from '../../tasks/call-source.ts'
+import { plainJson } from '../../tasks/plain-json.ts'
 
 type ShownCall = ReturnType<typeof journalCallSchema.parse>
 
@@ -32,28 +33,27 @@ export const taskEmitCommand: AddCommands = (task, { io }) => {
 /** Shows what the application's own store knows of a call: its state, its failure and its steps. */
 export const showFromJournal = (id: string, flags: RemoteFlags, { io }: Cli): Promise<void> =>
   withJournal(flags, async (app) => {
-    const [failure, durable, found] = await Promise.all([
-      app.findFailure(id),
-      app.describe(id),
-      app.calls.findCall(id),
-    ])
+    const [failure, durable] = await Promise.all([app.findFailure(id), app.describe(id)])
     const retryId = failure === null ? await app.failures.findRetry(id) : undefined
-    if (found.state === 'unknown' && durable === null)
+    const isKept = failure !== null || durable !== null || retryId !== undefined
+    // The store's own records are shown also while the broker is unreachable.
+    const found = await app.calls
+      .findCall(id)
+      .catch((error: unknown) => (isKept ? null : Promise.reject(error)))
+    if (!isKept && found?.state === 'unknown')
       throw new CliFault('notFound', `no failure or steps are kept for the call ${id}`, {
         hint: found.isCertain
           ? 'no queue holds it, and it has no result'
           : 'it may wait in a queue that could not be searched in full',
       })
-    const { encodeJson } = await import('@celeriac/celery')
-    const input = found.input === null ? null : encodeJson(found.input as TaskValue, { nonFinite: 'write' })
     const steps = (durable?.steps ?? []).map(toStepView)
     const call = {
       id,
-      name: durable?.task ?? failure?.name ?? found.task,
-      state: durable?.state ?? failure?.state ?? found.state,
-      is_certain: found.isCertain,
-      tags: [...found.tags],
-      input_json: input,
+      name: durable?.task ?? failure?.name ?? found?.task ?? null,
+      state: durable?.state ?? failure?.state ?? found?.state ?? 'failed',
+      is_certain: isKept || found?.isCertain === true,
+      tags: [...(found?.tags ?? [])],
+      input: plainJson(found?.input),
       retried_as: retryId ?? null,
       failure,
       steps,
@@ -68,11 +68,11 @@ export const showFromJournal = (id: string, flags: RemoteFlags, { io }: Cli): Pr
     ])
   })
 
-function describeFound({ name, state, is_certain: isCertain, tags, input_json: input }: ShownCall): string[] {
+function describeFound({ name, state, is_certain: isCertain, tags, input }: ShownCall): string[] {
   const head = `${name ?? '?'}: ${state}${isCertain ? '' : ' (as last recorded)'}`
   return [
     head,
-    input === null ? '' : `arguments: ${input}`,
+    input === null ? '' : `arguments: ${JSON.stringify(input)}`,
     tags.length === 0 ? '' : `tags: ${tags.join(', ')}`,
   ].filter(Boolean)
 }
