@@ -86,6 +86,7 @@ it('says what a call waits for, and lists the durable ones, in the test kit', as
     await context.sleep('nap', 60)
     await context.call('ask', child.s())
     await context.waitFor('paid')
+    await context.step('save', fail, { retries: 1, retryBackoff: 60, retryJitter: false })
   }
   const flow = app.task('flow', schema, steps, { durable: true, tags })
   const slow = app.task('slow', schema, () => 1, { rate: { limit: '1/h' } })
@@ -123,6 +124,9 @@ it('says what a call waits for, and lists the durable ones, in the test kit', as
   expect([kind, await app.findCall(childIds[0])]).toMatchObject(['child', { state: 'delayed', retries: 1 }])
   await queue.advance(10)
   expect(await app.findCall(id)).toMatchObject({ dueAt: null, waitsFor: [{ kind: 'event', name: 'paid' }] })
+  await app.emit('paid')
+  await queue.advance(1)
+  expect(await app.findCall(id)).toMatchObject({ dueAt: expect.any(Date), waitsFor: [{ kind: 'step' }] })
 })
 
 it('does not call a purged call queued', async () => {
