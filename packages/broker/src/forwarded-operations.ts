@@ -18,6 +18,7 @@ export const forwardedOperations = (target: () => Broker): Operations => ({
   depths: async (queues) => target().depths(queues),
   countDelayed: async (queue) => target().countDelayed?.(queue),
   peekHeaders: async (queue) => target().peekHeaders?.(queue),
+  findMessages: async (search) => target().findMessages?.(search),
   findLongestDelayMs: async () => target().findLongestDelayMs?.(),
   endDelay: async (queue, correlationId) => target().endDelay?.(queue, correlationId),
 })

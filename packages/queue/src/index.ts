@@ -124,6 +124,7 @@ export {
   type ResultOf,
   type Settled,
 } from './canvas/signature.ts'
+export type { CallWait, FoundCall, WaitingFilter } from './lookup/found-call.ts'
 export type { FailedCall, FailureFilter, FailureRetryOptions } from './failures/failed-call.ts'
 export {
   ControlClient,

@@ -3,6 +3,7 @@ import {
   type LeaseAnswer,
   type LimitRecord,
   type LineAnswer,
+  type LinedCall,
   type TaskLineStore,
 } from '@celeriac/core'
 import { bindOperations } from './bind-operations.ts'
@@ -74,6 +75,13 @@ const exchangeCalls: Statement = {
 
 const wakeCalls: Statement = { name: 'wake_task_calls', text: 'select wake_task_calls($1::text[]) as count' }
 
+const readCalls: Statement = {
+  name: '',
+  text: `
+    select queue, line, note, message, holder is not null as "isClaimed" from task_line_calls
+    where id >= $1::text and id < $1 || chr(127) order by id limit 20`,
+}
+
 const countCalls: Statement = { name: 'count_task_calls', text: 'select count_task_calls($1::text) as count' }
 
 const purgeCalls: Statement = {
@@ -110,6 +118,7 @@ export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLineStor
         .answer,
     wakeCalls: async (database, prefixes) =>
       onlyRow(await database.call<Counted>(wakeCalls, [prefixes])).count,
+    readCalls: (database, prefix) => database.call<LinedCall>(readCalls, [prefix]),
     countCalls: async (database, queue) => onlyRow(await database.call<Counted>(countCalls, [queue])).count,
     purgeCalls: async (database, queue) => {
       let total = 0

@@ -134,6 +134,11 @@ class MemoryBroker implements Broker {
     return this.#server.depths(queues)
   }
 
+  async findMessages({ id }: { readonly id: string }): ReturnType<NonNullable<Broker['findMessages']>> {
+    this.#assertOpen()
+    return { messages: this.#server.findMessages(id), isComplete: true }
+  }
+
   onState(listener: (state: BrokerState) => void): () => void {
     return this.#state.onChange(listener)
   }

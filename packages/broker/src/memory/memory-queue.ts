@@ -8,7 +8,9 @@
  * Invariants: a message is in `#ready` or in one consumer's `unacked`, never in both; a consumer's `unacked` never
  * outgrows its prefetch; an idle queue has no timer unless the message at its front, or the queue itself, expires.
  */
-import type { Clock, QueueSpec } from '@celeriac/core'
+import type { Clock, FoundMessages, QueueSpec } from '@celeriac/core'
+import { undelayedRoutingKey } from '../delayed-delivery.ts'
+import { copyProperties } from '../message-properties.ts'
 import { ReadyMessages } from './ready-messages.ts'
 import type { DeathReason, StoredMessage } from './stored-message.ts'
 
@@ -60,6 +62,16 @@ export class MemoryQueue {
 
   get depth(): { readonly messages: number; readonly consumers: number } {
     return { messages: this.#ready.size, consumers: this.#consumers.length }
+  }
+
+  find(id: string): FoundMessages['messages'] {
+    const held = new Set(this.#consumers.flatMap(({ unacked }) => [...unacked.values()]))
+    return [...held, ...this.#ready.list()].flatMap((message) => {
+      const { properties, exchange, routingKey, body } = message
+      if (properties.headers?.['id'] !== id) return []
+      const queue = exchange.includes('celery_delayed_') ? undelayedRoutingKey(routingKey) : this.options.name
+      return { ...copyProperties(properties), queue, body: body.slice(), isHeld: held.has(message) }
+    })
   }
 
   /** Returns false when the queue is full. */

@@ -120,6 +120,10 @@ export class MemoryServer {
     return (this.#route(message) ?? []).map(({ options }) => options.name)
   }
 
+  findMessages(id: string): ReturnType<MemoryQueue['find']> {
+    return [...this.#queues].flatMap(([name, queue]) => (name.includes('celeriac.') ? [] : queue.find(id)))
+  }
+
   depths(names: readonly string[]): QueueDepth[] {
     return names.flatMap((name) => {
       const queue = this.#queues.get(name)

@@ -33,6 +33,10 @@ export class ReadyMessages {
     this.#size++
   }
 
+  list(): readonly StoredMessage[] {
+    return this.#lanes.flatMap((lane) => [...lane])
+  }
+
   peek(): StoredMessage | undefined {
     return this.#lanes.findLast((lane) => lane.size > 0)?.peek()
   }

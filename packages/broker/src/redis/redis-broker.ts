@@ -28,6 +28,7 @@ import { assertPublishable } from '../message-limits.ts'
 import { StateCell, stoppedError } from '../state-cell.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
 import { LeaseThread } from './lease-thread.ts'
+import { findMessages } from './find-messages.ts'
 import { peekHeaders } from './peek-headers.ts'
 import {
   deleteQueueScript,
@@ -216,6 +217,10 @@ class RedisBroker implements Broker {
 
   async peekHeaders(queue: string): ReturnType<typeof peekHeaders> {
     return peekHeaders(this.#openLink(), queue)
+  }
+
+  async findMessages(search: Parameters<typeof findMessages>[1]): ReturnType<typeof findMessages> {
+    return findMessages(this.#openLink(), search)
   }
 
   async findLongestDelayMs(): Promise<number> {

@@ -81,6 +81,8 @@ export function decodeMeta(text: string): TaskMeta {
     date_done: wire.date_done == null ? null : addUtcOffset(wire.date_done),
     ...defined({ group_id, parent_id, name, args, kwargs, worker, retries, queue }),
     ...(typeof wire['celeriac_call'] === 'string' && { celeriac_call: wire['celeriac_call'] }),
+    ...(typeof wire['eta'] === 'string' && { eta: wire['eta'] }),
+    ...(wire['sensitive'] === true && { sensitive: true }),
     ...(stampNames.length > 0 && {
       stamped_headers: stampNames,
       stamps: Object.fromEntries(stampNames.map((name) => [name, (wire[name] ?? null) as TaskValue])),

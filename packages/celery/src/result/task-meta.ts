@@ -55,7 +55,9 @@ export interface TaskMeta {
   readonly sensitive?: true
   /** Tells which of the calls with this id has stored the state. Celery ignores it. */
   readonly celeriac_call?: string
-  /** The fields of the call are only there with `resultExtended`. */
+  /** When a call that is `PENDING` is due. Celery ignores it. */
+  readonly eta?: string
+  /** The fields of the call are only there with `resultExtended`. A `PENDING` state always has its name and queue. */
   readonly name?: string
   readonly args?: TaskValue
   readonly kwargs?: TaskObject

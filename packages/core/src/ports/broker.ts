@@ -68,6 +68,26 @@ export interface Delivery extends MessageProperties {
   reject(): void
 }
 
+/** The times only tell where to look in a long backlog. */
+export interface MessageSearch {
+  /** The `id` header of a task's message. */
+  readonly id: string
+  /** These are searched besides the declared queues. */
+  readonly queues: readonly string[]
+  /** The search may end at the call of this instance, or at one whose id is used only once. */
+  readonly instance?: string | undefined
+  readonly madeAt?: number | undefined
+  readonly dueAt?: number | undefined
+}
+
+export interface FoundMessages {
+  /** `isHeld`: a consumer has the message, and has not acknowledged it. */
+  readonly messages: readonly (MessageProperties &
+    Pick<Delivery, 'queue' | 'body'> & { readonly isHeld: boolean })[]
+  /** False if some messages were not looked at. */
+  readonly isComplete: boolean
+}
+
 export interface ConsumeOptions {
   readonly queue: string
   /** Unacked deliveries at a time. 0 = no limit. */
@@ -235,6 +255,8 @@ export interface Broker {
   findLongestDelayMs?: (() => Promise<number | undefined>) | undefined
   /** Moves the queue's delayed messages with this correlation id to its head. Only with `canDelay`. */
   endDelay?: ((queue: string, correlationId: string) => Promise<void>) | undefined
+  /** Looks for a call's messages with bounded work, without taking them. Undefined where the broker cannot tell. */
+  findMessages?: ((search: MessageSearch) => Promise<FoundMessages | undefined>) | undefined
   /** Registers a listener of state changes; returns its removal. */
   onState(listener: (state: BrokerState) => void): () => void
 }

@@ -98,6 +98,11 @@ export interface LineAnswer {
   readonly reviewInMs: number | null
 }
 
+export interface LinedCall extends Pick<LineEntry, 'line' | 'note' | 'message'> {
+  readonly queue: string
+  readonly isClaimed: boolean
+}
+
 export interface CopyCheck {
   readonly id: string
   /** `now` of the exchange that stored the call. */
@@ -134,6 +139,8 @@ export interface TaskLineStore extends TaskLimitStore {
   exchangeCalls(exchange: LineExchange): Promise<LineAnswer>
   /** Has the waiting calls whose ids begin with these prefixes claimed for review at once. Resolves with their number. */
   wakeCalls(prefixes: readonly string[]): Promise<number>
+  /** Reads up to 20 of the calls whose ids begin with the prefix. */
+  readCalls?(prefix: string): Promise<readonly LinedCall[]>
   /** Deletes the queue's calls that are not claimed, and resolves with their number. */
   purgeCalls(queue: string): Promise<number>
   countCalls(queue: string): Promise<number>

@@ -10,6 +10,7 @@ import {
 } from '@celeriac/celery'
 import { listRevokedIds } from '../canvas/flow-ids.ts'
 import { renewResult } from '../failures/retry/renew-result.ts'
+import { callRecordIdOf } from '../history/call-records.ts'
 import { completions } from '../result/completions.ts'
 import type { AnyResult, GetOptions, ResultAccess, RevokeOptions } from './any-result.ts'
 
@@ -104,7 +105,7 @@ export class AsyncResult<Value = unknown> implements AnyResult<Value> {
   /** Deletes the result, and those of the steps before. */
   async forget(): Promise<void> {
     const backend = await this.#access.backend()
-    await backend.forget([this.id])
+    await backend.forget([this.id, callRecordIdOf(this.id)])
     await this.parent?.forget()
   }
 

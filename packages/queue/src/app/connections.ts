@@ -156,7 +156,7 @@ export class Connections {
 
   async #startPublisher(): Promise<CallPublisher> {
     const { publishTimeout = 10, prefix = '', delayQueueType = 'quorum', queues = [] } = this.options
-    const { messageOf } = await this.encoding.get()
+    const { messageOf, codec } = await this.encoding.get()
     // The relay also picks up what an earlier process has left.
     this.outbox?.start()
     const backend = await this.startedBackend.get()
@@ -164,7 +164,7 @@ export class Connections {
     const sender = { broker, prefix, clock: this.clock, logger: this.logger }
     return new CallPublisher({
       broker,
-      history: (this.#history = new CallerHistory(sender, this.options, this.#tasks)),
+      history: (this.#history = new CallerHistory({ ...sender, backend, codec }, this.options, this.#tasks)),
       backend,
       messageOf,
       queues,
@@ -173,6 +173,7 @@ export class Connections {
       prefix,
       delayQueueType,
       tracksPending: this.options.trackPending ?? backend.name === 'postgres',
+      isExtended: this.options.resultExtended === true,
     })
   }
 

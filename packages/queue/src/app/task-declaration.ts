@@ -35,6 +35,11 @@ export interface TaskDeclarationOptions<Args = never>
   extends Omit<TaskOptions, 'retryFor'>, TaskLimitOptions<Args> {
   /** Errors that are retried without being asked to: their classes, or a test. @default none */
   readonly retryFor?: ErrorFilter
+  /**
+   * Labels by which you find a call, such as `customer:42`: up to 10, of up to 128 characters. It gets the arguments with their
+   * secrets masked. The result backend then keeps each call's state and arguments for `app.findCall`. @default none
+   */
+  readonly tags?: (args: Args) => readonly string[]
   readonly queue?: string
   readonly priority?: number
   /** `json`, `msgpack` or `yaml`. @default the application's */

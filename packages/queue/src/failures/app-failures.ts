@@ -3,8 +3,10 @@ import { AppError, type Broker, type StoredFailure } from '@celeriac/core'
 import { z } from 'zod'
 import type { AsyncResult } from '../app/async-result.ts'
 import type { Connections } from '../app/connections.ts'
+import type { HistoryPolicies } from '../history/history-options.ts'
 import type { AppJournal } from '../journal/app-journal.ts'
 import type { FailedCall, FailureFilter, FailureRetryOptions } from './failed-call.ts'
+import { readInput } from './failure-input.ts'
 import { FailureList } from './failure-list.ts'
 import { toError } from './failure-views.ts'
 import { requireRetried } from './retry/retry-outcomes.ts'
@@ -12,7 +14,7 @@ import { readRecord } from './stored-failure.ts'
 
 const name = z.string().min(1)
 const filterSchema = z
-  .strictObject({ task: name, queue: name, since: z.date(), oldestFirst: z.boolean() })
+  .strictObject({ task: name, queue: name, tag: name, since: z.date(), oldestFirst: z.boolean() })
   .partial()
 const retrySchema = z
   .strictObject({
@@ -40,10 +42,11 @@ export async function* listFailedCalls(
   connections: Connections,
   journal: AppJournal,
   resultOf: (id: string) => AsyncResult,
+  policies: HistoryPolicies,
 ): AsyncGenerator<FailedCall, void> {
   check(filterSchema, filter, 'failures()')
   const { clock, logger, options, backend } = connections
-  const { signer } = (await connections.encoding.get()).codec
+  const { codec } = await connections.encoding.get()
   const broker = async (): Promise<Broker> => {
     // The reply queue of rpc:// must exist before the task can answer.
     await connections.startedBackend.get()
@@ -55,7 +58,7 @@ export async function* listFailedCalls(
     clock,
     logger,
     prefix: options.prefix ?? '',
-    signer,
+    signer: codec.signer,
     replyTo: backend.replyTo,
     broker,
     now: () => connections.revocations.now(),
@@ -77,6 +80,7 @@ export async function* listFailedCalls(
   for await (const failure of failures[filter.oldestFirst === true ? 'listOldestFirst' : 'list']({
     name: filter.task,
     queue: filter.queue,
+    tag: filter.tag,
     since: filter.since?.toISOString(),
   })) {
     const record = readRecord(failure)
@@ -88,6 +92,8 @@ export async function* listFailedCalls(
       retries: record.retries,
       args: record.args ?? null,
       kwargs: record.kwargs ?? null,
+      input: readInput(record, policies, codec),
+      tags: record.tags ?? [],
       error: { ...toError(record), traceback: record.traceback ?? null },
       retry: (given) => retry(failure, given),
     }

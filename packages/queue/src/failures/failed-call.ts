@@ -5,6 +5,7 @@ import type { Sendable, SendableKwargs } from '../app/sendable.ts'
 export interface FailureFilter {
   readonly task?: string
   readonly queue?: string
+  readonly tag?: string
   readonly since?: Date
   /** Lists them in the order in which the calls were made, which is the order for retrying them. @default false */
   readonly oldestFirst?: boolean
@@ -31,6 +32,9 @@ export interface FailedCall {
   /** The arguments as display text, or null if they are not known. */
   readonly args: string | null
   readonly kwargs: string | null
+  /** The arguments as data, as in `app.findCall`. They are masked, but not shortened. */
+  readonly input: unknown
+  readonly tags: readonly string[]
   readonly error: { readonly type: string; readonly message: string; readonly traceback: string | null }
   /**
    * Sends the call again under a new id, and takes it off the list. A repeat sends nothing, and gives the same result.

@@ -1,6 +1,7 @@
 import { isRedisUrl, parseRedisUrl } from '@celeriac/broker'
 import type { TaskCall } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type TaskLimitStore, type TaskLineStore } from '@celeriac/core'
+import type { LinedCall } from '@celeriac/core'
 import { silentLogger, type Logger } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
 import { checkDurable } from '../durable/check-durable.ts'
@@ -162,6 +163,12 @@ export class AppLimits {
       if (this.isUsed) throw error
       return 0
     })
+  }
+
+  /** Reads the stored calls with this id. Gives null if a custom store cannot tell. */
+  async readCalls(taskId: string): Promise<readonly LinedCall[] | null> {
+    if (!this.hasStore) return []
+    return (await (await this.#opened.get()).store.readCalls?.(entryPrefixOf(taskId))) ?? null
   }
 
   /** Has a worker look at these stored calls at once, so that revoked ones end without waiting for their turn. */

@@ -16,6 +16,7 @@ import {
   type CopyCheck,
   type CopyState,
   type LineAnswer,
+  type LinedCall,
   type LineExchange,
   type TurnRequest,
 } from '@celeriac/core'
@@ -42,6 +43,7 @@ interface Commands {
   readonly swapRecord: Script<0 | 1>
   readonly exchangeCalls: Script<ExchangeReply | null>
   readonly wakeCalls: Script<number>
+  readonly readCalls: Script<readonly string[]>
   readonly purgeCalls: Script<readonly [count: number, lastId: string | null]>
   readonly countCalls: Script<number>
   readonly checkCopies: Script<readonly CopyState[]>
@@ -151,6 +153,11 @@ export class RedisLimitStore implements TaskLineStore {
 
   wakeCalls(prefixes: readonly string[]): Promise<number> {
     return this.#call((client) => client.wakeCalls(this.#prefix, ...prefixes))
+  }
+
+  async readCalls(prefix: string): Promise<readonly LinedCall[]> {
+    const texts = await this.#call((client) => client.readCalls(this.#prefix, prefix))
+    return texts.map((text) => JSON.parse(text) as LinedCall)
   }
 
   async purgeCalls(queue: string): Promise<number> {

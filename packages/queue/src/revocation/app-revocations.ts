@@ -5,7 +5,7 @@ import type { Logger } from '@celeriac/runtime'
 import type { CeleriacOptions } from '../app/app-options.ts'
 import { OnFirstUse } from '../app/on-first-use.ts'
 import { isPostgresUrl } from '../limits/limit-options.ts'
-import type { ResultBackend, RevocationScope, RevocationStore } from '../result/result-backend.ts'
+import type { ResultBackend, Revocation, RevocationScope, RevocationStore } from '../result/result-backend.ts'
 import { isSharedBackend, recordRevocations } from '../result/revocation-records.ts'
 import { sweepReplacements } from './sweep-replacements.ts'
 
@@ -80,6 +80,10 @@ export class AppRevocations {
       },
       () => broadcast({ revoked_at: at }),
     )
+  }
+
+  async find(id: string): Promise<Revocation | null> {
+    return (await (await this.#openStore())?.find(id)) ?? null
   }
 
   /** Writes the records that workers of 0.3 read. Call it before `revoke`, so that they cover no later call. Never rejects. */

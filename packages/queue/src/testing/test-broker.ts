@@ -27,6 +27,7 @@ export interface EnqueuedCall {
 
 export interface HeldCall {
   readonly call: TaskCall
+  readonly message?: OutgoingMessage
   readonly queues: readonly string[]
   readonly dueAt: Instant
   readonly tx?: unknown
@@ -98,6 +99,12 @@ export class TestBroker {
           messages: depth.messages + this.#heldFor(depth.queue, true).length,
         })),
       countDelayed: async (queue) => this.#heldFor(queue, false).length,
+      findMessages: async ({ id }) => {
+        const atGate = this.held.flatMap(({ call, message, queues: [queue = ''] }) =>
+          call.id === id && message !== undefined ? { ...message, queue, isHeld: false } : [],
+        )
+        return { messages: [...atGate, ...this.#server.findMessages(id)], isComplete: true }
+      },
       endDelay: async (queue, id) => {
         for (const held of this.#heldFor(queue, false))
           if (held.call.id === id) Object.assign(held, { dueAt: options.clock.now() })
@@ -156,6 +163,7 @@ export class TestBroker {
     const { delayMs = 0, ...undelayed } = message
     const held = {
       call: readTask(message, codec.decodeBody(message)),
+      message,
       queues,
       dueAt: clock.now() + delayMs,
       tx,

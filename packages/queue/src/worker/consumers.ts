@@ -137,6 +137,7 @@ export class Consumers {
       worker,
       settings: app.historySettings ?? {},
       codec: app.codec,
+      backend: app.backend,
       failures: app.limits?.journal.isAvailable ? new FailureWriter(app.limits.journal, node) : null,
       tasks: { find: (name) => this.plain?.tasks.find(name) ?? null },
       active: () => this.plain?.held.all('active') ?? [],

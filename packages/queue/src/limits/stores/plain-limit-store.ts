@@ -50,6 +50,15 @@ export abstract class PlainLimitStore implements TaskLineStore {
     return this.change((state, now) => new MemoryCalls(state, now).wake(prefixes), Boolean)
   }
 
+  readCalls(prefix: string): ReturnType<Required<TaskLineStore>['readCalls']> {
+    return this.change(({ calls }) =>
+      [...calls.values()]
+        .filter(({ id }) => id.startsWith(prefix))
+        .slice(0, 20)
+        .map((call) => ({ ...call, isClaimed: call.holder !== null })),
+    )
+  }
+
   purgeCalls(queue: string): Promise<number> {
     return this.change((state, now) => new MemoryCalls(state, now).purge(queue), Boolean)
   }

@@ -223,6 +223,18 @@ for _, queue in ipairs(call('SMEMBERS', prefix .. 'queues')) do
 end
 return count`
 
+const readCalls = `${callsPrelude}
+local found = {}
+for _, queue in ipairs(call('SMEMBERS', prefix .. 'queues')) do
+  for _, id in ipairs(call('ZRANGEBYLEX', keyOf(queue, 'ids'), '[' .. ARGV[1], '(' .. ARGV[1] .. string.char(127), 'LIMIT', 0, 20 - #found)) do
+    local c, message = find(id), call('HGET', messagesKey, id)
+    if c and message then
+      found[#found + 1] = cjson.encode({ queue = queue, line = c.line, note = c.note, message = message, isClaimed = not not c.holder })
+    end
+  end
+end
+return found`
+
 /** Purges a batch, so that Redis serves others in between. ARGV: the queue and the last id. Returns a count and a last id. */
 const purgeCalls = `${callsPrelude}
 local ids, count = call('ZRANGEBYLEX', keyOf(ARGV[1], 'ids'), '(' .. ARGV[2], '+', 'LIMIT', 0, ${lineTiming.steps}), 0
@@ -268,8 +280,7 @@ save()
 return states`
 
 export const lineScripts = Object.fromEntries(
-  Object.entries({ exchangeCalls, wakeCalls, purgeCalls, countCalls, checkCopies }).map(([name, lua]) => [
-    name,
-    { lua, numberOfKeys: name === 'exchangeCalls' ? 2 : 1 },
-  ]),
+  Object.entries({ exchangeCalls, wakeCalls, readCalls, purgeCalls, countCalls, checkCopies }).map(
+    ([name, lua]) => [name, { lua, numberOfKeys: name === 'exchangeCalls' ? 2 : 1 }],
+  ),
 )

@@ -98,6 +98,7 @@ const attributesOf = (
   name,
   rate_limit: options.rateLimit,
   schedule: options.schedule && describeSchedule(options.schedule),
+  sensitive: options.sensitive === true,
   max_retries: options.maxRetries,
   default_retry_delay: options.defaultRetryDelay,
   acks_late: options.acksLate,

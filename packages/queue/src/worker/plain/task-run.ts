@@ -110,6 +110,7 @@ export class TaskRun implements JobHost {
   /** Runs the handler and settles the task. Never rejects. */
   run(pool: TaskPool, limits: TimeLimits): void | Promise<void> {
     const received = this.#received
+    this.#deps.history.noteStarted(received)
     const onStarted = (pid: number): void => this.#onStarted(pid, limits)
     const job = { task: received.task, request: received.request(), host: this, onStarted }
     const running =

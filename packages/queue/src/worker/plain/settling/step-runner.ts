@@ -185,6 +185,8 @@ export class StepRunner {
   async #publish(steps: readonly PublishStep[]): Promise<void> {
     const { app, clock, logger } = this.#deps
     const messages = steps.map((step) => app.messageOf(inheritInstance(step, this.#call), clock.now()))
+    const recording = this.#deps.history.records.addSent(steps, messages)
+    if (recording !== undefined) await recording
     const deliver = (): Promise<DeliveryReport[]> =>
       Promise.all(messages.map((message) => this.#deliver(message)))
     const tracer = activeTracer()
