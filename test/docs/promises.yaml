@@ -532,6 +532,32 @@ pages:
 
   docs/reference/task-behavior.md:
     promises:
+      - says:
+          - 'app.findCall(id) reads'
+          - 'A task with tags |'
+          - 'A call that a worker has fetched |'
+          - 'memory:// and the test kit |'
+          - 'Python workers | A call that was acknowledged'
+          - 'The outbox | A call is unknown'
+          - 'Chains, callbacks and chord bodies |'
+          - 'Automatic retries | The call is'
+          - 'Revocations | A call that has not started'
+          - 'A reused id | The answer'
+          - 'Workers of 0.5.0 | They write no records'
+        tests:
+          - packages/queue/test/lookup/find-call.test.ts
+      - says:
+          - 'Redis | One lookup'
+          - 'RabbitMQ | The queues cannot'
+          - 'Python callers | On RabbitMQ'
+        tests:
+          - packages/queue/test/lookup/on-servers.itest.ts
+      - says:
+          - 'An application that does not declare the task |'
+          - 'input has the shape'
+        tests:
+          - packages/queue/test/lookup/private-arguments.test.ts
+          - packages/queue/test/lookup/find-call.test.ts
       # The memory broker
       - says: [With broker, Nothing survives the process, An outbox is refused]
         tests:
