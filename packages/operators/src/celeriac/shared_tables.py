@@ -122,6 +122,8 @@ HISTORY_LIMITS: Final = {
     "steps": 50,
     "stepChildren": 5,
     "stepOutcome": 200,
+    "tags": 10,
+    "tag": 128,
 }
 BUNDLE_LIMITS: Final = {
     "files": 5000,

@@ -27,8 +27,6 @@ export type FailureRecord = HistoryRecord & {
   readonly kept?: JsonObject
   /** The arguments as masked JSON text. */
   readonly input?: string | undefined
-  /** The call's identity header. */
-  readonly identity?: unknown
 }
 
 export const readRecord = ({ value }: StoredFailure): FailureRecord => JSON.parse(value) as FailureRecord

@@ -1,11 +1,4 @@
-import {
-  callHeader,
-  callKeyOf,
-  exceptionOf,
-  type MessageCodec,
-  type TaskMeta,
-  type TaskValue,
-} from '@celeriac/celery'
+import { callKeyOf, exceptionOf, type MessageCodec, type TaskMeta, type TaskValue } from '@celeriac/celery'
 import {
   awaitedHeader,
   retryOfHeader,
@@ -231,10 +224,7 @@ export class WorkerHistory {
       if (answersStep(task.call) || this.failures === null) return
       const record = build()
       const input = describeInput(record, readSentCall(task, this.codec), this.policies)
-      await this.failures.add(
-        { ...record, kept: describeForRetry(task), input, identity: task.call.headers[callHeader] },
-        callKeyOf(task.call),
-      )
+      await this.failures.add({ ...record, kept: describeForRetry(task), input }, callKeyOf(task.call))
     } catch (error) {
       this.#options.logger.warn(
         { exc_type: errorTypeOf(error), task_id: task.id },

@@ -1,5 +1,5 @@
 /** No store has all calls. This file turns what each one holds into a sighting, and adds the sightings up. */
-import { decodeJson, newCall, parseIdentity, readIdentity, readTask } from '@celeriac/celery'
+import { callHeader, decodeJson, newCall, parseIdentity, readIdentity, readTask } from '@celeriac/celery'
 import type { CallIdentity, MessageCodec, TaskCall, TaskMeta, TaskObject, TaskValue } from '@celeriac/celery'
 import type {
   FoundMessages,
@@ -154,7 +154,8 @@ export function ofRecord(id: string, { result }: TaskMeta, { now }: Reader): Sig
 
 export function ofFailure(failure: StoredFailure, { policies, codec }: Reader): Sighting {
   const record = readRecord(failure)
-  const { id, name: task, queue = null, retries, identity: text, at: endedAt } = record
+  const { id, name: task, queue = null, retries, at: endedAt } = record
+  const text = record.kept?.[callHeader]
   const facts = { task, queue, retries, tags: record.tags ?? [], input: readInput(record, policies, codec) }
   const identity = text === undefined ? text : parseIdentity(text, id)
   return { ...facts, state: 'failed', isCertain: true, identity, endedAt }
