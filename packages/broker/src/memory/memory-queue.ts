@@ -43,6 +43,8 @@ export class MemoryQueue {
   readonly #events: QueueEvents
   readonly #ready: ReadyMessages
   readonly #consumers: QueueConsumer[] = []
+  /** A cancelled consumer keeps its deliveries until it settles them. */
+  #cancelled: QueueConsumer[] = []
   /** This consumer is filing a batch, and the others with `whenFiled` wait. */
   #filing: QueueConsumer | null = null
   #next = 0
@@ -65,7 +67,9 @@ export class MemoryQueue {
   }
 
   find(id: string): FoundMessages['messages'] {
-    const held = new Set(this.#consumers.flatMap(({ unacked }) => [...unacked.values()]))
+    const held = new Set(
+      [...this.#consumers, ...this.#cancelled].flatMap(({ unacked }) => [...unacked.values()]),
+    )
     return [...held, ...this.#ready.list()].flatMap((message) => {
       const { properties, exchange, routingKey, body } = message
       if (properties.headers?.['id'] !== id) return []
@@ -118,6 +122,7 @@ export class MemoryQueue {
     const index = this.#consumers.indexOf(consumer)
     if (index < 0) return
     this.#consumers.splice(index, 1)
+    this.#cancelled = [...this.#cancelled, consumer].filter(({ unacked }) => unacked.size > 0)
     if (index < this.#next) this.#next--
     this.#scheduleDrain()
     this.touch()
