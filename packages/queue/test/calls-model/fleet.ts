@@ -66,19 +66,29 @@ export async function play(scenario: Scenario) {
       const { id, headers } = ctx.request
       await see('run', { n, id, ref, tenant: headers.tenant, time: headers.celeriac_call.split(' ')[0] })
       if (!calls[n].spec.isDurable) return work(n, { n, id }).then(() => n)
+      const retries = calls[n].spec.stepRetries
       const step = (name: string) => ctx.step(name, ({ key }) => see('step', { n, id, name, key }))
       await step('create')
       if (own === 2) await step('hold')
       await ctx.sleep('pause', calls[n].sleepS)
       if (own === 2) await step('release')
-      await ctx.step('charge', ({ key }) => work(n, { n, id, key }))
+      await ctx.step('charge', ({ key }) => work(n, { n, id, key }), retries > 0 ? { retries } : undefined)
       await ctx.sleep('rest', 1)
       await step('mail')
       return n
     }
-    for (const { name, limit, isDurable: durable, maxRetries } of scenario.tasks) {
+    const onFailure = ({ n }, error, { request }) =>
+      see('onFailure', { n, id: request.id, error: error.message })
+    const tags = ({ n }) => [`call:${n}`]
+    for (const { name, limit, isDurable: durable, maxRetries, hasTags } of scenario.tasks) {
       const retries = { retryFor: [RangeError], maxRetries, defaultRetryDelay: 1 }
-      app.task(name, schema, handle, { ...limitOptions[limit], durable, ...retries })
+      app.task(name, schema, handle, {
+        ...limitOptions[limit],
+        durable,
+        ...retries,
+        onFailure,
+        ...(hasTags && { tags }),
+      })
     }
     const tick = async (_, { request }) => {
       await see('tick', { id: request.id, due: request.headers.celeriac_due })
@@ -154,6 +164,10 @@ export async function play(scenario: Scenario) {
       await caller.queue('celery').remove(call.ids[0])
       await pass(0)
       note('revoked', { n: call.n })
+    } else if (step.do === 'look') {
+      const { n, ids } = pick(calls.slice(-4), step)
+      const { state, isCertain, input, tags } = await caller.findCall(ids.at(-1))
+      note('look', { n, id: ids.at(-1), state, isCertain, input, tags })
     } else if (step.do === 'kill' || step.do === 'restart') {
       const ended = pick(workers, step)
       await startWorker(ended.version)

@@ -1,5 +1,5 @@
 /** The documented results, as rules over what a play has seen. Each fault begins with the name of its rule. */
-import type { Call, Event, play } from './fleet.ts'
+import { deployWaitS, type Call, type Event, type play } from './fleet.ts'
 
 type Play = Awaited<ReturnType<typeof play>>
 
@@ -32,6 +32,27 @@ function* checkCall({ n, spec, ids }: Call, { events, ends, logs }: Play) {
   if (distinct(runs, 'time').length > 1)
     yield `time: ${n} was made at ${distinct(runs, 'time').join(' and ')}`
 
+  for (const { id, error } of all('retry')) {
+    const { length } = all('onFailure').filter((each) => each.id === id && each.error === error)
+    if (error === `call ${n} is broken` && (length < 1 || length > 1 + kills))
+      yield `onFailure runs once: it ran ${length} times for ${id}`
+  }
+  for (const { id } of all('onFailure'))
+    if (!all('retry').some((each) => each.id === id))
+      yield `onFailure is final: ${id} is not a listed failure`
+  for (const look of all('look')) {
+    const { id, state, input, tags } = look
+    const last = own.slice(0, own.indexOf(look)).findLast((each) => each.id === id && each.is !== 'look')
+    const isWrong =
+      state === 'unknown' ||
+      (input !== null && input.n !== n) ||
+      (spec.hasTags && tags.join() !== `call:${n}`) ||
+      (state === 'succeeded' && ids.at(-1) !== id) ||
+      (state === 'failed' && !all('retry').some((each) => each.id === id)) ||
+      (last?.is === 'work' && kills === 0 && state !== 'running')
+    if (isWrong) yield `a call is found: ${n} shows as ${JSON.stringify(look)}`
+  }
+
   // A run that has begun finishes, but no other starts until the call is retried.
   for (const revoked of all('revoked')) {
     const later = own.slice(own.indexOf(revoked)).find(({ is }) => is === 'run' || is === 'retry')
@@ -58,11 +79,13 @@ function* checkCall({ n, spec, ids }: Call, { events, ends, logs }: Play) {
     if (distinct(steps, 'key').length > 1) yield `keys: the step ${name} of ${n} has several`
   }
   if (distinct(all('work'), 'key').length > 1) yield `keys: the step charge of ${n} has several`
-  const [hold] = all('step', 'hold')
+  const isOverruled = logs.some(({ task_id: id, msg }) => ids.includes(id) && /goes on with code/.test(msg))
+  const isRolledBack = events.some(({ is }) => is === 'roll back')
+  if (isOverruled && !isRolledBack) yield `no needless wait: ${n} waited for other code without a rollback`
+  const [[hold], [mail]] = [all('step', 'hold'), all('step', 'mail')]
   if (hold === undefined || end?.result !== n || all('step', 'release').length > 0) return
-  const rollback = events.find(({ is }) => is === 'roll back')
-  const isWarned = logs.some(({ task_id: id }) => ids.includes(id))
-  if (rollback === undefined || !isWarned) yield `newer code: ${n} succeeded after hold, without release`
+  if (!isOverruled || (mail.at > hold.at && mail.at < hold.at + deployWaitS * 1_000))
+    yield `newer code: ${n} succeeded after hold, without release`
 }
 
 function* checkLane({ task, key, spec }: Call, { calls, events, ends }: Play) {

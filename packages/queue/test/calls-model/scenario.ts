@@ -8,6 +8,9 @@ export interface TaskSpec {
   readonly limit: Limit
   readonly isDurable: boolean
   readonly maxRetries: number
+  readonly hasTags: boolean
+  /** The step that can fail has this many retries of its own. */
+  readonly stepRetries: number
 }
 
 export interface CallSpec {
@@ -24,7 +27,10 @@ export interface CallSpec {
 export type Step =
   | { readonly do: 'call'; readonly call: CallSpec }
   | { readonly do: 'pause'; readonly seconds: number }
-  | { readonly do: 'retry' | 'revoke' | 'revoke a retry' | 'kill' | 'restart'; readonly pick: number }
+  | {
+      readonly do: 'retry' | 'revoke' | 'revoke a retry' | 'look' | 'kill' | 'restart'
+      readonly pick: number
+    }
   | { readonly do: 'fix' | 'retry all' | 'retry newest first' | 'deploy' | 'end deploy' | 'roll back' }
 
 export interface Scenario {
@@ -45,6 +51,8 @@ export function drawScenario(seed: number): Scenario {
     limit,
     isDurable: isDurable && limit !== 'debounce',
     maxRetries: oneOf(0, 0, 1),
+    hasTags: chance(0.5),
+    stepRetries: oneOf(0, 0, 2),
   })
   const tasks = [
     drawTask('t0', limits[seed % 6], seed % 12 < 6),
@@ -63,7 +71,7 @@ export function drawScenario(seed: number): Scenario {
     const kind = oneOf('call', 'call', 'call', 'pause', 'pause', 'retry', 'retry', 'revoke', 'mishap')
     const pick = below(1_000)
     if (kind === 'call') return calls()
-    if (kind === 'pause') return [pause()]
+    if (kind === 'pause') return [pause(), { do: 'look', pick }]
     if (kind === 'revoke') return [{ do: 'revoke', pick }]
     if (kind === 'mishap') return [{ do: oneOf('kill', 'restart'), pick }]
     return [
