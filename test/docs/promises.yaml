@@ -709,7 +709,7 @@ pages:
           - packages/queue/test/identity/reused-ids.test.ts > a replacement takes the id from a call that was running
       - says: [A replacement is stored]
         tests:
-          - 'packages/queue/test/revocation/revoked-calls.test.ts > with %j, a replacement is still stored after two weeks: %s'
+          - 'packages/queue/test/revocation/revoked-calls.test.ts > with %j and a backlog of %i, a replacement is still stored after two weeks: %s'
           - packages/queue/test/revocation/lasting-revocations.itest.ts > on %s, a replacement is deleted only after the delayed calls have had time to arrive
       - says:
           [

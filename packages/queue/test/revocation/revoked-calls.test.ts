@@ -141,16 +141,20 @@ test('replace is refused without an id, for a chain, and in a transaction', asyn
 })
 
 test.each([
-  [{}, false],
-  [{ revocationExpires: null }, true],
-])('with %j, a replacement is still stored after two weeks: %s', async (options, isKept) => {
-  const { app, clock } = await servedApp(options)
-  for (const taskId of ['old', 'middle', 'new']) {
-    await app.sendTask('t', [], {}, { taskId, replace: true })
-    await new Promise(setImmediate)
-    clock.advance(8 * 86_400_000)
-  }
-  const store = (await app.forWorker()).backend.openRevocations({ prefix: '', keepMs: null })
-  expect((await store.find('old')) !== null).toBe(isKept)
-  expect(await store.find('middle')).not.toBeNull()
-})
+  [{}, 0, false],
+  [{}, 3, true],
+  [{ revocationExpires: null }, 0, true],
+])(
+  'with %j and a backlog of %i, a replacement is still stored after two weeks: %s',
+  async (options, backlog, isKept) => {
+    const { app, clock } = await servedApp(options)
+    for (const taskId of ['old', 'middle', 'new']) {
+      await app.sendTask('t', [], {}, { taskId, replace: true, queue: backlog > 0 ? 'celery' : 'other' })
+      await new Promise(setImmediate)
+      clock.advance(8 * 86_400_000)
+    }
+    const store = (await app.forWorker()).backend.openRevocations({ prefix: '', keepMs: null })
+    expect((await store.find('old')) !== null).toBe(isKept)
+    expect(await store.find('middle')).not.toBeNull()
+  },
+)
