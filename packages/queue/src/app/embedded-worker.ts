@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildTopology, createBroker, measureBroker, type Topology } from '@celeriac/broker'
+import { buildTopology, createBroker, isRedisUrl, measureBroker, type Topology } from '@celeriac/broker'
 import { defined } from '@celeriac/celery'
 import { AppError, type Broker } from '@celeriac/core'
 import { createLogger, createMetrics, newId, stopNoticeMs, type Logger } from '@celeriac/runtime'
@@ -152,7 +152,8 @@ function chooseChildPools(
   const isolated = tasks.names().filter((name) => isolationOf(name) !== 'inline')
   const isInMemory = broker?.url === 'memory://'
   if (isInMemory || module === undefined || !canSpawnChildren()) {
-    if (isolated.length === 0 && isolation === 'inline') return { countsCrashes: !isInMemory }
+    if (isolated.length === 0 && isolation === 'inline')
+      return { countsCrashes: !isInMemory && !isRedisUrl(broker?.url ?? '') }
     const remedy = isInMemory
       ? "those cannot reach memory://, so use isolation: 'inline', or RabbitMQ or Redis as the broker"
       : canSpawnChildren()

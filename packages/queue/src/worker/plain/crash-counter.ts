@@ -5,7 +5,7 @@
  */
 import type { Delivery } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
-import { notedReturns } from '../delivery/redelivery.ts'
+import { notedReturns, offerCopy } from '../delivery/redelivery.ts'
 import type { PlainTask } from './plain-task.ts'
 import { crashesHeader, suspiciousReturns } from './quarantine.ts'
 import type { StepDeps } from './settling/step-runner.ts'
@@ -21,8 +21,10 @@ export const isSuspect = (delivery: Delivery): boolean =>
   notedReturns(delivery, crashesHeader) >= suspiciousReturns && StoredCall.of(delivery) === undefined
 
 /** Other queues and the limit store count by themselves. */
-export const isUncounted = (delivery: Delivery): boolean =>
-  delivery.redelivered && delivery.deliveryCount === 0 && StoredCall.of(delivery) === undefined
+const isClassic = (delivery: Delivery): boolean =>
+  delivery.deliveryCount === 0 && StoredCall.of(delivery) === undefined
+
+export const isUncounted = (delivery: Delivery): boolean => delivery.redelivered && isClassic(delivery)
 
 export const hasCrashedTooOften = (delivery: Delivery): boolean =>
   isUncounted(delivery) && notedReturns(delivery, crashesHeader) + 1 >= mostCrashes
@@ -46,6 +48,13 @@ export class CrashCounter {
       if (report === 'confirmed') delivery.ack()
       return report === 'confirmed'
     })
+  }
+
+  /** A stop is no crash, so a copy takes the place of the message. The first return is a requeue, which keeps its place. */
+  async returnUncounted(task: PlainTask): Promise<void> {
+    const [delivery] = task.deliveries
+    if (task.isAcknowledged || task.returns === 0 || !isClassic(delivery)) return
+    if (await offerCopy(delivery, this.#deps.publisher)) task.acknowledge('ack')
   }
 
   /** Gives null if the task may start at once. */

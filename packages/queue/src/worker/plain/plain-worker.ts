@@ -88,6 +88,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     endHolds: (replaced, outcome) => this.limiter?.endHolds(replaced, outcome),
     endResumedHolds: (call, end) => this.limiter?.updateResumedHolds(call, end),
     park: async (received) => this.#quarantine?.park(received),
+    returnUncounted: (received) => this.#crashes?.returnUncounted(received),
     writer: new ResultWriter(this.options.app.backend, this.options.patience),
     onExecuted: (received, durationMs) => {
       this.options.meters.executed(received, durationMs)
@@ -101,7 +102,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
         this.held.remember(received)
     },
   }
-  readonly #crashes = this.options.countsCrashes ? new CrashCounter(this.held, this.#deps) : undefined
+  readonly #crashes: CrashCounter | undefined = this.options.countsCrashes
+    ? new CrashCounter(this.held, this.#deps)
+    : undefined
   readonly #returned = new ReturnedCalls(this.#deps, this.#quarantine, this.#crashes)
   readonly limiter: Limiter | undefined =
     this.options.app.limits &&

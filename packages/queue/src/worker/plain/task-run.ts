@@ -48,6 +48,8 @@ export interface TaskRunDeps extends StepDeps {
   readonly onExecuted: (received: PlainTask, durationMs: number) => void
   /** Moves the message of a task that has killed its quarantine process to a dead-letter queue. */
   readonly park: (received: PlainTask) => Promise<void>
+  /** Returns a task that this worker has interrupted, if the next one would take a requeue for a crash. */
+  readonly returnUncounted: (received: PlainTask) => Promise<void> | undefined
   /** The deliveries of the task are settled. */
   readonly onEnded: (received: PlainTask, outcome: TaskOutcome) => void
 }
@@ -165,6 +167,7 @@ export class TaskRun implements JobHost {
       if (recording !== undefined) await recording
       if (end.kind === 'rejected' && settlement.acknowledgement === 'requeue')
         await this.#deps.delays.returnRejected(received)
+      if (settlement.outcome === 'returned') await this.#deps.returnUncounted(received)
       if (end.kind === 'lost' && received.isQuarantined && settlement.outcome === 'failed')
         await this.#deps.park(received)
       this.#finish(settlement, end)
