@@ -58,16 +58,21 @@ export class CrashCounter {
   }
 
   /** Gives null if the task may start at once. */
-  awaitTurn(task: PlainTask): Promise<void> | null {
+  awaitTurn(task: PlainTask, lacksSlot: () => boolean): Promise<void> | null {
     if (this.#alone === null && !isSuspect(task.deliveries[0])) return null
-    return this.#alone?.then(async () => this.awaitTurn(task) ?? undefined) ?? this.#clear(task)
+    if (this.#alone === null) return this.#clear(task, lacksSlot)
+    return this.#alone.then(async () => this.awaitTurn(task, lacksSlot) ?? undefined)
   }
 
   /** The first pause also lets the acknowledgements of other suspects reach the broker. */
-  #clear(task: PlainTask): Promise<void> {
+  #clear(task: PlainTask, lacksSlot: () => boolean): Promise<void> {
     const fields = { task: task.name, task_id: task.id }
     this.#deps.logger.warn(fields, 'a task may have killed a worker; it runs alone')
-    const cleared = this.#pauseWhile(() => this.#held.all().some(({ startedAt }) => startedAt !== null))
+    const isBusy = (): boolean => this.#held.all().some(({ startedAt }) => startedAt !== null)
+    const cleared = this.#pauseWhile(isBusy).then(async () => {
+      while (isBusy() && lacksSlot() && !this.#deps.patience.isAbandoned)
+        await this.#deps.patience.pause(pollMs)
+    })
     this.#alone = cleared
       .then(() => this.#pauseWhile(() => task.state === 'active'))
       .then(() => void (this.#alone = null))

@@ -275,19 +275,20 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   /** A task that has waited at the broker may have outwaited every worker that heard of its revocation. */
-  async #startUnlessRevoked(received: PlainTask): Promise<void> {
+  async #startUnlessRevoked(received: PlainTask, hasTurn = false): Promise<void> {
     const { id, call, deliveries } = received
     if (this.revocations.needsLookUp(received)) await this.revocations.lookUp(received)
     const isRevoked = this.options.revoked.findCovering(id, deliveries) !== undefined || this.stamps.has(call)
     const isSecond =
       !isRevoked && isNewRetry(received) && (await this.#deps.history.failures?.claim(call)) === false
-    if (!isRevoked && !isSecond) return this.#start(received)
+    if (!isRevoked && !isSecond) return this.#start(received, hasTurn)
     this.free(received)
     this.refuse(received, 'revoked')
   }
 
-  #start(received: PlainTask, turn = this.#crashes?.awaitTurn(received)): void | Promise<void> {
-    if (turn) return turn.then(() => this.#start(received, null))
+  #start(received: PlainTask, hasTurn = false): void | Promise<void> {
+    const turn = hasTurn ? null : this.#crashes?.awaitTurn(received, () => this.isOverbooked(received.queue))
+    if (turn) return turn.then(() => this.#startUnlessRevoked(received, true))
     if (received.returns === 0 && received.call.headers[resentHeader] !== true)
       return this.#run(received, this.#pools.find(received.task))
     return received.task.options.deduplicate === false

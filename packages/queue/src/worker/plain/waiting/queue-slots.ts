@@ -157,6 +157,12 @@ export abstract class QueueSlots<
     super.free(task)
   }
 
+  /** Only a suspect of a crash takes a slot that is not free. */
+  protected isOverbooked(queue: string): boolean {
+    const { busy = 0, limit = Infinity } = this.#capped.get(queue) ?? {}
+    return this.executing.size > this.concurrency || busy > limit
+  }
+
   #findSpec(queue: string): QueueSpec | undefined {
     return this.options.app.queueDeclarations?.get(queue)?.queues?.[0]
   }
