@@ -10,6 +10,9 @@ export const returnsHeader = 'celeriac_returns'
 /** Counts how often a worker replaced the message with a copy to keep a quorum queue from dropping it. */
 export const rescuesHeader = 'x-celeriac-rescues'
 
+/** Counts the redeliveries of a classic queue that may have been crashes. */
+export const crashesHeader = 'celeriac_crashes'
+
 export const signatureHeader = 'celeriac-signature'
 
 const name = z.string().min(1).max(255)
@@ -62,6 +65,7 @@ export const protocolHeaders: ReadonlySet<string> = new Set([
   'meth',
   returnsHeader,
   rescuesHeader,
+  crashesHeader,
   signatureHeader,
 ])
 

@@ -3,11 +3,12 @@
  * it. So copies count the returns. Every call that the worker held is counted too, so a suspect runs alone long before it
  * reaches the limit, and other suspects wait at the broker meanwhile.
  */
+import { crashesHeader } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { notedReturns, offerCopy } from '../delivery/redelivery.ts'
 import type { PlainTask } from './plain-task.ts'
-import { crashesHeader, suspiciousReturns } from './quarantine.ts'
+import { suspiciousReturns } from './quarantine.ts'
 import type { StepDeps } from './settling/step-runner.ts'
 import type { HeldTasks } from './waiting/held-tasks.ts'
 

@@ -11,7 +11,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parkMalformed } from '@celeriac/broker'
-import { rescuesHeader, returnsHeader, wordsOf, type TaskCall } from '@celeriac/celery'
+import { crashesHeader, rescuesHeader, returnsHeader, wordsOf, type TaskCall } from '@celeriac/celery'
 import { AppError, type Delivery, type QueueSpec } from '@celeriac/core'
 import { isSharedBackend } from '../../result/revocation-records.ts'
 import { copyOf, notedReturns, returnsOf } from '../delivery/redelivery.ts'
@@ -28,8 +28,6 @@ export interface QuarantineOptions {
   readonly directory: string | null
 }
 
-/** Counts the redeliveries of a classic queue. */
-export const crashesHeader = 'celeriac_crashes'
 /** A task returns with every other that its worker held, so one or two returns prove nothing. */
 export const suspiciousReturns = 3
 /** RabbitMQ 4 applies this limit to quorum queues that have none. */

@@ -1,12 +1,11 @@
 import { parkMalformed } from '@celeriac/broker'
-import type { TaskCall } from '@celeriac/celery'
+import { crashesHeader, type TaskCall } from '@celeriac/celery'
 import { AppError, type Delivery } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
 import { notedReturns } from '../delivery/redelivery.ts'
 import { hasCrashedTooOften, isUncounted, type CrashCounter } from './crash-counter.ts'
 import {
-  crashesHeader,
   defaultDeliveryLimit,
   markerName,
   markInBackend,

@@ -40,3 +40,65 @@ it.each([
     expect([ended.toSorted(), deaths <= 18]).toEqual([['quick', 'slow', 'slow too'], true])
   },
 )
+
+/** `job` takes the given time. A suspect has the count of a call that was in three workers when they died. */
+async function servedApp() {
+  const rig = await limitedApp()
+  const app = await rig.createApp({ backend: 'disabled://' })
+  const events: string[] = []
+  const handler = async ([name, ms], { request, retry }) => {
+    events.push(`${name} starts`)
+    await rig.work(ms)
+    if (name === 'retried' && request.retries === 0) return retry({ countdown: 0 })
+    events.push(`${name} ends`)
+  }
+  const job = app.task('job', z.tuple([z.string(), z.number()]), handler, {
+    onFailure: ([name]) => events.push(`${name} fails`),
+  })
+  const start = (options) => app.worker({ logger: silentLogger(), ...options })
+  const sendSuspect = (...args) => job.applyAsync({ args, headers: { celeriac_crashes: 3 } })
+  return { ...rig, app, job, events, start, sendSuspect }
+}
+
+it('does not take deploys that interrupt a long task for crashes', async () => {
+  const { job, events, start, pass } = await servedApp()
+  await job.delay('long', 3_600_000)
+  for (let deploys = 0; deploys < 10; deploys++) {
+    const worker = await start({ drainTimeout: 1 })
+    await pass(500)
+    await Promise.all([worker.stop(), pass(3_000, 500)])
+  }
+  expect(events).toEqual(Array(10).fill('long starts'))
+})
+
+it.each([{ concurrency: 1 }, { concurrency: 4, queueConcurrency: { celery: 1 } }])(
+  'runs a suspect within the slots of %j',
+  async (options) => {
+    const { job, events, start, pass, sendSuspect } = await servedApp()
+    await start(options)
+    await job.delay('long', 70_000)
+    await sendSuspect('suspect', 0)
+    await pass(75_000, 2_500)
+    expect(events).toEqual(['long starts', 'long ends', 'suspect starts', 'suspect ends'])
+  },
+)
+
+it('does not start a call that is revoked while a suspect holds it back', async () => {
+  const { app, job, events, start, pass, sendSuspect } = await servedApp()
+  await start()
+  await sendSuspect('suspect', 2_000)
+  const { id } = await job.delay('other', 0)
+  await pass(1_000)
+  await Promise.all([app.control.revoke([id]), pass(3_000)])
+  expect(events).toEqual(['suspect starts', 'suspect ends'])
+})
+
+it('does not suspect the retry of a call that has run alone', async () => {
+  const { job, events, start, pass, sendSuspect } = await servedApp()
+  await start()
+  await sendSuspect('retried', 2_000)
+  await pass(3_000)
+  await job.delay('other', 0)
+  await pass(6_000, 250)
+  expect(events).toEqual(['retried starts', 'retried starts', 'other starts', 'other ends', 'retried ends'])
+})
