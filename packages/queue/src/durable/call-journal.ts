@@ -12,6 +12,7 @@ import { resumesHeader } from '../failures/failure-headers.ts'
 import { CallDisplay } from '../history/call-display.ts'
 import { isMaskedKey } from '../history/find-secrets.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
+import type { CodeVersion } from './code-versions.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import {
   callPrefixOf,
@@ -41,7 +42,7 @@ export class CallJournal {
   readonly run = randomUUID()
   state = new JournalState()
   /** The version of this worker's code, once the journal is open. */
-  version = 0
+  own: CodeVersion | undefined
   readonly #task: PlainTask
   readonly #deps: DurableDeps
   readonly #display: CallDisplay
@@ -76,13 +77,12 @@ export class CallJournal {
   async open(input?: KeptInput): Promise<void> {
     const { call, returns, task } = this.#task
     // A call that is refused has no code here.
-    const version =
-      task.options.durable === true ? { version: (this.version = await this.#deps.versions.find(task)) } : {}
+    if (task.options.durable === true) this.own = await this.#deps.versions.find(task)
     const head: JournalRecord = {
       type: 'call',
       task: call.task,
       seed: this.run,
-      ...version,
+      ...this.own,
       ...(input && { input }),
     }
     const isWoken = hasWaited(call)

@@ -6,16 +6,23 @@ import { dayMs, digest } from './journal-records.ts'
 
 const keepMs = 400 * dayMs
 
+export interface CodeVersion {
+  /** Newer code has a higher number. */
+  readonly version: number
+  /** The fingerprint identifies equal code even if the store has lost its list and numbered it again. */
+  readonly code: string
+}
+
 export class CodeVersions {
   readonly #journal: AppJournal
-  readonly #known = new WeakMap<RegisteredTask, Promise<number>>()
+  readonly #known = new WeakMap<RegisteredTask, Promise<CodeVersion>>()
 
   constructor(journal: AppJournal) {
     this.#journal = journal
   }
 
-  /** Newer code has a higher number. Only the first call for a task asks the store. @throws what the store throws */
-  find(task: RegisteredTask): Promise<number> {
+  /** Only the first call for a task asks the store. @throws what the store throws */
+  find(task: RegisteredTask): Promise<CodeVersion> {
     const known = this.#known.get(task)
     if (known !== undefined) return known
     const registered = this.#register(task)
@@ -24,7 +31,7 @@ export class CodeVersions {
     return registered
   }
 
-  async #register(task: RegisteredTask): Promise<number> {
+  async #register(task: RegisteredTask): Promise<CodeVersion> {
     const own = { name: task.fingerprint?.() ?? 'stub', value: '' }
     const write = { key: `code:${digest(task.name)}`, run: 'code', entries: [own], keepMs }
     const { entries } = await this.#journal.write({ ...write, action: 'open' })
@@ -32,6 +39,6 @@ export class CodeVersions {
     const position = entries.findIndex(({ name }) => name === own.name)
     const { at } = entries[position] ?? {}
     if (at === undefined) throw new AppError('STORE_UNAVAILABLE', 'Redis is full; raise maxmemory')
-    return at + position
+    return { version: at + position, code: own.name }
   }
 }

@@ -122,10 +122,10 @@ export class DurableRun {
     const [journal, { call }] = [this.#journal, this.#task]
     if (this.#state === 'new') await journal.open(offer)
     this.#state = 'open'
-    const { state, version } = journal
-    const isHandover = version !== state.version
-    if (version < (state.version ?? 0)) await this.#onMismatch()
-    else if (isHandover) await journal.append([journal.note({ version })])
+    const { state, own } = journal
+    const isHandover = own?.code !== state.code
+    if (isHandover && (own?.version ?? 0) < (state.version ?? 0)) await this.#onMismatch()
+    else if (isHandover) await journal.append([journal.note({ ...own })])
     const hasTakenOffer = offer !== undefined && state.journalId === journal.run
     const start = {
       input: hasTakenOffer ? undefined : state.input,
@@ -153,7 +153,7 @@ export class DurableRun {
     if (measureWait(call, app, clock.now()).leftMs > 0) return void (this.#state = 'left')
     this.#isOverruled = true
     logger.warn({ task: name, task_id: id }, overruledWarning)
-    await journal.append([journal.note({ version: journal.version, isOverruled: true })])
+    await journal.append([journal.note({ ...journal.own, isOverruled: true })])
   }
 
   async #perform(request: Exclude<StepRequest, { kind: 'open' }>, host: JobHost): Promise<Answer> {

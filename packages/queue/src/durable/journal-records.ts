@@ -53,6 +53,8 @@ export type CallEnd = 'succeeded' | 'failed' | 'revoked' | 'replaced'
 export interface JournalNotes extends RunNotes {
   /** The version of the code that runs the call from here on. Any version may follow 0. */
   readonly version?: number
+  /** The fingerprint of that code. */
+  readonly code?: string
   /** The wait for other code is over, so no step up to here is expected any more. */
   readonly isOverruled?: boolean
 }
@@ -102,6 +104,7 @@ export class JournalState {
   input: KeptInput | undefined
   /** It is null while only workers of 0.5.0 have run the call. */
   version: number | null = null
+  code: string | undefined
   hasOneVersion = true
   isLoose = false
   /** The steps that the same code is sure to ask for again, in the order of their latest records. */
@@ -136,11 +139,11 @@ export class JournalState {
     }
   }
 
-  #addNotes({ input, version, isOverruled, isLoose, running = [], optional = [] }: JournalNotes): void {
+  #addNotes({ input, version, code, isOverruled, isLoose, running = [], optional = [] }: JournalNotes): void {
     const hasNewArguments = input !== undefined && input.digest !== (this.input ?? input).digest
     if (isOverruled === true || hasNewArguments) this.expected.clear()
     if (version !== undefined && version !== this.version && this.steps.size > 0) this.hasOneVersion = false
-    this.version = version ?? this.version
+    if (version !== undefined) [this.version, this.code] = [version, code]
     this.input = input ?? this.input
     this.isLoose ||= isLoose === true
     for (const name of running) this.expected.add(name)
