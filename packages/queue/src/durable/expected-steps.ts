@@ -27,6 +27,10 @@ export class ExpectedSteps {
     this.#isHandover = isHandover
   }
 
+  clear(): void {
+    this.#missing.clear()
+  }
+
   noteAsked(name: string): void {
     if (!this.isAnswering) this.noteFork()
     if (!this.isAnswering && this.#looseness === 'none') this.#looseness = 'new'

@@ -135,11 +135,17 @@ export class HandlerSteps {
     const start = await replay.open(fresh && input.keep(fresh))
     if (start.hasTakenOffer && fresh !== undefined) return fresh
     const kept = start.input?.digest === input.digest ? start.input : undefined
-    const {
-      value,
-      problems = [],
-      isChanged = true,
-    } = kept || start.wasAccepted ? input.restore(kept) : { value: fresh ?? parse() }
+    // Other arguments may lead to other steps.
+    if (start.input !== kept) replay.expected.clear()
+    const parseUnkept = (): RestoredInput => {
+      try {
+        return { value: fresh ?? parse(), problems: [], isChanged: true }
+      } catch (error) {
+        if (start.wasAccepted) return input.restore()
+        throw error
+      }
+    }
+    const { value, problems, isChanged } = kept ? input.restore(kept) : parseUnkept()
     if (problems.length > 0) {
       await replay.report({ isMismatch: true })
       throw explain(problems)
