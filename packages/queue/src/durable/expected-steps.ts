@@ -61,7 +61,10 @@ export class ExpectedSteps {
   isMissingAt(moment: 'step' | 'wait' | 'error' | 'success'): boolean {
     const [first] = this.#missing.values()
     if (first === undefined) return false
-    if (moment === 'success' || (moment === 'wait' && this.#hasOneVersion && this.mayBeSkipped)) return true
+    // A handler that reads something outside its steps, such as a deleted record, may return early.
+    const mayEndEarly = this.#looseness !== 'none' && !this.#hasEndedInAnswer && !this.#isHandover
+    if (moment === 'success') return !mayEndEarly || first < this.#furthest
+    if (moment === 'wait' && this.#hasOneVersion && this.mayBeSkipped) return true
     // An error after I/O outside steps can come at any point of a replay.
     if (moment === 'error' && this.#hasEndedInAnswer && this.#looseness === 'none') return true
     return this.mayBeSkipped && first < this.#furthest

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { limitedApp } from '../limits/limited-app.ts'
@@ -201,4 +202,45 @@ it('wakes the calls of a durable task that is declared after its worker has star
   const result = await task.delay()
   await pass(6_000, 500)
   expect(await result.status()).toBe('SUCCESS')
+})
+
+describe('unchanged code does not wait', () => {
+  it('for the steps before a retry with other arguments', async () => {
+    const { deploy, call, pass, logs } = await fleet()
+    await deploy(1, async ({ args: { id }, note, retry }) => {
+      await note(`page ${id}`)
+      if (id < 3) await retry({ kwargs: { id: id + 1 }, countdown: 0 })
+    })
+    const result = await call()
+    await pass(1_000)
+    expect([await result.status(), logs.filter(isLeft)]).toEqual(['SUCCESS', []])
+  })
+
+  it('if its handler returns early after I/O outside steps', async () => {
+    const { deploy, call, pass, logs } = await fleet()
+    let isDeleted = false
+    await deploy(1, async (ctx) => {
+      await setImmediate().then(() => setImmediate())
+      if (!isDeleted) await held(ctx)
+    })
+    const result = await call()
+    await pass(1_000)
+    isDeleted = true
+    await pass(6_000)
+    expect([await result.status(), logs.filter(isLeft)]).toEqual(['SUCCESS', []])
+  })
+
+  it('after the store has lost the list of versions', async () => {
+    const { deploy, call, pass, app } = await fleet()
+    await deploy(1, held)
+    const journal = (await app.forWorker()).limits.journal.inMemory
+    for (const key of await journal.findJournals('code:'))
+      await journal.writeJournals([{ key, run: 'code', action: 'release', entries: [], keepMs: 1 }])
+    await pass(2_000)
+    const restarted = await deploy(1, held)
+    const results = [await call(), await call(), await call()]
+    await restarted.stop()
+    await pass(6_000)
+    expect(await Promise.all(results.map((each) => each.status()))).toEqual(Array(3).fill('SUCCESS'))
+  })
 })
