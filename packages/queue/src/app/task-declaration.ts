@@ -150,7 +150,8 @@ export class TaskDeclaration<
    * @throws TypeError, ArgumentsError
    */
   read(args: readonly TaskValue[], kwargs: TaskObject, isAccepted = false): z.output<Schema> {
-    const restored = isAccepted ? new CallInput(this.#schema, this.#parameters, args, kwargs).restore() : null
+    const input = isAccepted ? new CallInput(this.#schema, this.#parameters, args, kwargs) : null
+    const restored = input === null || this.accepts(args, kwargs) ? null : input.restore()
     if (restored?.problems.length === 0) return restored.value as z.output<Schema>
     const parsed = parseWireValues(this.#schema, this.check(args, kwargs))
     if (parsed.success) return parsed.data as z.output<Schema>

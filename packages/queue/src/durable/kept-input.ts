@@ -22,13 +22,15 @@ export interface RestoredInput {
 }
 
 const innerKeys = 'items rest catchall element innerType in out options left right valueType'.split(' ')
+/** A recursive schema that a function builds has no end. */
+const mostParts = 500
 const knownShapes = new WeakMap<z.ZodType, string>()
 
 /** Refinements and the values of defaults are no part of a shape. */
 export function digestShape(schema: z.ZodType): string {
   const seen = new Set<unknown>()
   const describe = (part: z.ZodType): unknown => {
-    if (seen.has(part)) return null
+    if (seen.has(part) || seen.size === mostParts) return null
     seen.add(part)
     const def = part._zod.def as unknown as Fields
     const shape = (def['shape'] ?? {}) as Fields
@@ -58,7 +60,7 @@ export class CallInput {
   keep(value: object, before?: KeptInput): KeptInput {
     const names = before?.names ?? this.#parameters.named.map(({ name }) => name)
     const sent = this.#bind(names)
-    const fields = this.#listFields(sent).map(([key, schema]) => {
+    const fields = this.#listFields({ ...sent, ...value }).map(([key, schema]) => {
       const changes = findChanges(fieldOf(sent, key), fieldOf(value, key))
       return [key, { shape: digestShape(schema), ...(changes.length > 0 && { changes }) }] as const
     })
@@ -73,7 +75,7 @@ export class CallInput {
     const entries: [string, unknown][] = []
     const problems: { path: string; message: string }[] = []
     let isChanged = false
-    for (const [key, schema] of this.#listFields(sent)) {
+    for (const [key, schema] of this.#listFields(sent, kept)) {
       const { shape, changes = [] } = (fieldOf(kept?.fields, key) ?? {}) as Partial<
         KeptInput['fields'][string]
       >
@@ -104,11 +106,15 @@ export class CallInput {
     return Object.fromEntries([...args.entries(), ...named]) as Fields
   }
 
-  #listFields(sent: Fields): readonly (readonly [string, z.ZodType])[] {
+  /** A check of the whole object may have added undeclared fields, which only `kept` has. */
+  #listFields(sent: Fields, kept?: KeptInput): readonly (readonly [string, z.ZodType])[] {
     const { def } = this.#schema
     const [declared, more] = 'items' in def ? [def.items, def.rest] : [def.shape, def.catchall]
     const takesMore = this.#parameters.takesMoreArgs || this.#parameters.takesMoreKwargs
-    const others = takesMore ? Object.keys(sent).filter((key) => !Object.hasOwn(declared, key)) : []
+    const isOther = (key: string): boolean =>
+      !Object.hasOwn(declared, key) &&
+      (Object.hasOwn(sent, key) || kept?.fields[key]?.shape === digestShape(more as z.ZodType))
+    const others = takesMore ? Object.keys({ ...sent, ...kept?.fields }).filter(isOther) : []
     return [...Object.entries(declared), ...others.map((key) => [key, more])] as [string, z.ZodType][]
   }
 }

@@ -118,8 +118,8 @@ it('keeps the input through retries, unless they bring other arguments', async (
   )
 })
 
-it('goes on at once with a call whose journal has neither an input nor a version', async () => {
-  const { seen, deploy, call, finish, journal, logs } = await setup()
+/** Writes journals as release 0.5.0 did, until the function that it returns is called. */
+function writeOldJournals(journal) {
   const write = journal.writeJournals.bind(journal)
   const strip = ({ name, value }) =>
     name === 'call'
@@ -129,10 +129,58 @@ it('goes on at once with a call whose journal has neither an input nor a version
         : [{ name, value }]
   journal.writeJournals = (writes) =>
     write(writes.map((each) => ({ ...each, entries: each.entries.flatMap(strip) })))
+  return () => (journal.writeJournals = write)
+}
+
+it('applies a check of the whole object to a call whose journal has no input', async () => {
+  const { seen, deploy, call, finish, journal } = await setup()
+  const upgrade = writeOldJournals(journal)
+  await deploy(z.object({ id: z.string() }).overwrite(({ id }) => ({ id: id.toUpperCase() })))
+  await call({ id: 'id' })
+  upgrade()
+  await finish()
+  expect(seen).toEqual(Array(3).fill({ id: 'ID' }))
+})
+
+it('goes on at once with a call whose journal has neither an input nor a version', async () => {
+  const { seen, deploy, call, finish, journal, logs } = await setup()
+  const upgrade = writeOldJournals(journal)
   await deploy(z.object({ old: z.string(), id: z.string() }))
   const result = await call({ old: 'x', id: 'id' })
-  journal.writeJournals = write
+  upgrade()
   await deploy(z.object({ id: z.string().min(9), ref }))
   await finish()
   expect([await result.status(), seen[2], logs]).toEqual(['SUCCESS', seen[1], []])
+})
+
+it('takes a schema that makes a new schema for each level', async () => {
+  const { seen, deploy, call, finish } = await setup()
+  const tree = () =>
+    z.object({
+      ref,
+      lazy: z.lazy(tree).optional(),
+      get left() {
+        return tree().optional()
+      },
+      get right() {
+        return tree().optional()
+      },
+    })
+  await deploy(tree())
+  const result = await call({ left: { right: {}, lazy: {} } })
+  await finish()
+  expect([await result.status(), seen[2]]).toEqual(['SUCCESS', seen[0]])
+})
+
+it('keeps what a check of the whole object has made of it', async () => {
+  const { seen, deploy, call, finish, clock } = await setup()
+  await deploy(
+    z
+      .looseObject({ name: z.string(), until: z.number() })
+      .overwrite((args) => ({ ...args, name: args.name.toUpperCase(), added: randomUUID() }))
+      .refine(({ until }) => until > clock.now()),
+  )
+  const result = await call({ name: 'a', until: clock.now() + 500 })
+  await finish()
+  expect([await result.status(), seen[2]]).toEqual(['SUCCESS', seen[0]])
 })
