@@ -97,7 +97,7 @@ export class AppLimits {
   }
 
   /** @throws what the task's schema or one of its key functions throws */
-  resolve(call: TaskCall, heldKey?: string): CallLimits {
+  resolve(call: TaskCall & { readonly isAccepted?: boolean }, heldKey?: string): CallLimits {
     const task = this.#tasks.get(call.task)
     if (task === undefined) throw new TypeError('only a limited task has limits')
     return resolveLimits(task, call, this.#options().prefix ?? '', heldKey)

@@ -244,3 +244,15 @@ describe('an unreachable limit store', () => {
     expect(await result.status()).toBe(status)
   })
 })
+
+it('runs a stored call whose key is a random default', async () => {
+  const { app, startWorker, pass, work } = await limitedApp()
+  const schema = z.object({ tenant: z.string().default(() => crypto.randomUUID()) })
+  const task = app.task('job', schema, () => work(100), {
+    concurrency: { max: 1, key: ({ tenant }) => tenant },
+  })
+  await startWorker(1)
+  const results = [await task.delay({}), await task.delay({}), await task.delay({})]
+  await pass(1_000)
+  expect(await Promise.all(results.map((each) => each.status()))).toEqual(Array(3).fill('SUCCESS'))
+})
