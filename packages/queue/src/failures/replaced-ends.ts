@@ -111,6 +111,10 @@ export async function failReplacedCalls(
   }
 }
 
+/** A parked task has no result to share. @throws Abandoned */
+export const failResumedHolds = (call: TaskCall, deps: FlowDeps): Promise<void> =>
+  tellStore(call.id, () => deps.endResumedHolds(call, { isBroken: true, outcome: null }), deps)
+
 async function freeKeys(replaced: ReplacedCall, outcome: Outcome | null, deps: FlowDeps): Promise<void> {
   if (Object.keys(replaced.holds).length > 0)
     await tellStore(replaced.id, () => deps.endHolds(replaced, outcome), deps)

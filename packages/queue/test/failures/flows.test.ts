@@ -1,6 +1,8 @@
+import { silentLogger } from '@celeriac/runtime'
 import { chain, chord, group, Ignore } from '@celeriac/tasks'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import { limitedApp } from '../limits/limited-app.ts'
 import { flowApp } from './flow-app.ts'
 
 /** `sync` replaces itself with the canvas that `replacement` makes. */
@@ -289,4 +291,36 @@ it('gives each call of a reused id the result of the group that replaces it', as
     await pass(500)
     expect(await call.result()).toEqual(['A', `${page}`])
   }
+})
+
+it('frees the unique key of a retried flow whose task is parked', async () => {
+  const { app: caller, createApp, connect, limitStore, pass, work } = await limitedApp()
+  let [isDead, isRetried] = [true, false]
+  const keepServing = async (rounds: number): Promise<void> => {
+    for (let round = 0; round < rounds; round++, await pass(1_000, 250)) {
+      if (!isDead) continue
+      isDead = false
+      const broker = await connect()
+      const app = await createApp({ broker, limitStore })
+      const job = app.task('job', z.tuple([]), async () => {
+        await work(100)
+        if (!isRetried) throw new RangeError('no')
+        await broker.stop()
+        void worker.abort()
+        isDead = true
+      })
+      app.task('sync', z.tuple([z.int()]), ([page], { replace }) => page || replace(job.si()), {
+        unique: { for: 0, key: () => 'all' },
+      })
+      const worker = await app.worker({ logger: silentLogger() })
+    }
+  }
+  await caller.sendTask('sync', [0])
+  await keepServing(2)
+  isRetried = true
+  for await (const failure of caller.failures()) await failure.retry()
+  await keepServing(14)
+  const next = await caller.sendTask('sync', [1])
+  await keepServing(2)
+  expect(await next.status()).toBe('SUCCESS')
 })

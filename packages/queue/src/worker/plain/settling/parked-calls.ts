@@ -7,6 +7,7 @@ import {
   type TaskCall,
 } from '@celeriac/celery'
 import type { AppError, Delivery } from '@celeriac/core'
+import { failResumedHolds } from '../../../failures/replaced-ends.ts'
 import { identifyReceived } from '../../../identity/identify-calls.ts'
 import { failureOf } from '../handler-outcome.ts'
 import { runFailureHook } from './failure-hook.ts'
@@ -24,6 +25,7 @@ export async function failParked(delivery: Delivery, error: AppError, deps: Step
     const ended = { call, children: [], storesResult, priority: null }
     const cause = isPoison ? new WorkerLostError(['the call was delivered too often, and is parked']) : error
     const failure = { ...failureOf(cause), traceback: null }
+    await failResumedHolds(call, deps)
     await steps.tell(afterFailure(ended, failure, steps.context, steps.isInline))
     const isSensitive = call.argsrepr === '(...)' || deps.tasks.find(call.task)?.options.sensitive === true
     if (isPoison)
