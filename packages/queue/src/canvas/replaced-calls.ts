@@ -1,7 +1,7 @@
 /** A call that has replaced itself has no message any more, so the tasks of its replacement carry what is known of it. */
 import { flowHeader } from '@celeriac/celery'
 import { z } from 'zod'
-import type { HasHeaders } from '../revocation/call-time.ts'
+import { earlierIdsSchema, readEarlierIds, type HasHeaders } from '../revocation/call-time.ts'
 
 const replacedCallSchema = z.object({
   id: z.string(),
@@ -15,6 +15,8 @@ const replacedCallSchema = z.object({
   nesting: z.int32().nonnegative(),
   /** Maps each unique key that it holds to the arrival of the holder, which tells this hold from earlier ones. */
   holds: z.record(z.string().regex(/^[\w:-]{1,64}$/), z.number()),
+  /** The ids that it had before it was retried. */
+  earlier: earlierIdsSchema.optional(),
 })
 const flowSchema = z.array(replacedCallSchema)
 
@@ -31,6 +33,12 @@ export function readReplacedCalls({ headers }: HasHeaders): readonly ReplacedCal
     return none
   }
 }
+
+/** Lists the earlier ids of this message's call, and of the calls whose replacement it is part of. */
+export const listEarlierIds = (message: HasHeaders): readonly z.output<typeof earlierIdsSchema>[] =>
+  [readEarlierIds(message), ...readReplacedCalls(message).map(({ earlier }) => earlier)].filter(
+    (each) => !!each,
+  )
 
 /** A call that is replaced again keeps its one entry, so the header does not grow with each page of a long job. */
 export function addReplacedCall(

@@ -16,7 +16,7 @@ export const replacesHeader = 'celeriac_replaces'
 export const earlierIdsHeader = 'celeriac_earlier'
 
 /** `at` is the time of the latest retry. Only a later revocation of an earlier id covers it. */
-const earlierIdsSchema = z.object({ id: z.string(), ids: z.array(z.string()), at: z.number() })
+export const earlierIdsSchema = z.object({ id: z.string(), ids: z.array(z.string()), at: z.number() })
 const mostEarlierIds = 10
 
 export interface HasHeaders {

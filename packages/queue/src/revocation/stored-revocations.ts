@@ -5,11 +5,14 @@ import type { ResultBackend, RevocationStore } from '../result/result-backend.ts
 import { findRevocationRecord, isSharedBackend } from '../result/revocation-records.ts'
 import { Abandoned, retryBackoff } from '../worker/delivery/patience.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
+import { listEarlierIds } from '../canvas/replaced-calls.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { TaskApp } from '../worker/plain/app/task-app.ts'
-import { readEarlierIds } from './call-time.ts'
 
-const listIds = ({ call }: PlainTask): readonly string[] => [call.id, ...(readEarlierIds(call)?.ids ?? [])]
+const listIds = ({ call }: PlainTask): readonly string[] => [
+  call.id,
+  ...listEarlierIds(call).flatMap(({ ids }) => ids),
+]
 
 /**
  * Keeps a worker's revoked ids as complete as the store, so that a call needs no round trip. The store is read at the start,

@@ -1,6 +1,7 @@
 import { chain, chord } from '@celeriac/tasks'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import '../../src/durable/handler-steps.ts'
 import { flowApp } from './flow-app.ts'
 
 const flows = {
@@ -96,4 +97,31 @@ it('keeps the time and the due time of a call whose message is withheld', async 
   await (await failures())[0].retry({ args: [] })
   await pass(500)
   expect(seen).toEqual([[expect.stringMatching(/^2023/), expect.any(String)], seen[0]])
+})
+
+describe.each([
+  ['its handle', ({ first }) => first.revoke({ terminate: true })],
+  ['Celery', ({ app }) => app.control.broadcast('revoke', { task_id: 'x', terminate: true })],
+])('a revocation of the first id by %s', (_, revoke) => {
+  it.each([
+    ['runs', (ctx, { work }) => ctx.step('work', () => work(2_000))],
+    ['sleeps', (ctx) => ctx.sleep('pause', 2)],
+    ['is delayed', (ctx) => ctx.request.retries > 0 || ctx.retry({ countdown: 2 })],
+    ['has replaced itself', (ctx, { job }) => ctx.replace(chain(job.si('a', 2_000), job.si('after')))],
+  ])('stops a retry that %s', async (_state, wait) => {
+    const served = await flowApp()
+    const { app, ran, pass, retryAll, startWorker } = served
+    const handler = async (_args, ctx) => {
+      if (ctx.request.id === 'x') throw new Error('no')
+      await wait(ctx, served)
+      await ctx.step('after', () => ran.push('after'))
+    }
+    const flow = app.task('flow', z.tuple([]), handler, { durable: true })
+    await startWorker()
+    const first = await flow.applyAsync({ taskId: 'x' })
+    await pass(500)
+    await retryAll()
+    await Promise.all([revoke({ app, first }), pass(5_000, 250)])
+    expect([ran.includes('after'), await (await first.followRetries()).status()]).toEqual([false, 'REVOKED'])
+  })
 })

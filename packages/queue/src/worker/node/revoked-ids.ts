@@ -1,8 +1,8 @@
 import type { Clock, Instant } from '@celeriac/core'
 import { z } from 'zod'
-import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
+import { listEarlierIds, readReplacedCalls } from '../../canvas/replaced-calls.ts'
 import type { Revocation } from '../../result/result-backend.ts'
-import { madeAt, readEarlierIds, type HasHeaders } from '../../revocation/call-time.ts'
+import { madeAt, type HasHeaders } from '../../revocation/call-time.ts'
 import { IdFilter } from '../../revocation/id-filter.ts'
 
 /** Celery 5.7 tells other workers a list of revoked ids. Older versions and ours tell the time of each by its id. */
@@ -116,12 +116,12 @@ export class RevokedIds {
       const known = this.#find(id)
       if (known?.isReplaced === false && time <= known.at) return known
     }
-    const earlier = readEarlierIds(message)
-    for (const id of earlier?.ids ?? []) {
-      const known = this.#find(id)
-      // A call that takes the earlier id stores no result under the retry's id, so the retry stores its own end.
-      if (known !== undefined && (earlier?.at ?? 0) <= known.at) return { ...known, isReplaced: false }
-    }
+    for (const { ids, at } of listEarlierIds(message))
+      for (const id of ids) {
+        const known = this.#find(id)
+        // A call that takes the earlier id stores no result under the retry's id, so the retry stores its own end.
+        if (known !== undefined && at <= known.at) return { ...known, isReplaced: false }
+      }
     return undefined
   }
 

@@ -22,7 +22,7 @@ import { isAppError } from '@celeriac/core'
 import { addReplacedCall, readReplacedCalls, type ReplacedCall } from '../../../canvas/replaced-calls.ts'
 import { joinCall, keepIdentity } from '../../../identity/identify-canvas.ts'
 import { StoredCall } from '../../../limits/stored-call.ts'
-import { madeAt } from '../../../revocation/call-time.ts'
+import { madeAt, readEarlierIds } from '../../../revocation/call-time.ts'
 import type { Acknowledgement } from '../../delivery/received-task.ts'
 import { mostLostProcesses, mostRejections } from '../../delivery/redelivery.ts'
 import type { JobEnd } from '../../pool/task-pool.ts'
@@ -146,6 +146,7 @@ export function describeReplaced({ id, name, queue, call, deliveries }: PlainTas
     time: Math.max(0, madeAt(call)),
     nesting: call.replacedTaskNesting + 1,
     holds,
+    earlier: readEarlierIds(call) ?? undefined,
   }
   return addReplacedCall(readReplacedCalls(call), own)
 }
