@@ -11,6 +11,7 @@ import type { RunDeps } from './limited-run.ts'
 import type { LimiterHost } from './limiter-host.ts'
 import type { Filing, LineFeed } from './line-feed.ts'
 import { reviewHold } from './replacement-hold.ts'
+import { freeIfPurged } from './resumed-holds.ts'
 import type { SafetyCopies } from './safety-copies.ts'
 import { entryPrefixOf } from './stored-call.ts'
 import type { MergeLimit } from './task-limits.ts'
@@ -60,10 +61,11 @@ export class CallIntake {
     const keptSuccess = visit.isResent ? await readKeptSuccess(records, limit) : null
     // A call that keeps crashing its worker is parked, and so fails without the end of a run.
     if (isStarting && visit.isRedelivered && limit.kind === 'debounce') await startKeeping(records, limit)
-    const { note, verdict, closedTaskId, isPilingUp } = await records.update(limit, (state, now) =>
-      decide(limit, state, { ...visit, keptSuccess }, now),
+    const { state, note, verdict, closedTaskId, isPilingUp } = await records.update(limit, (before, now) =>
+      decide(limit, before, { ...visit, keptSuccess }, now),
     )
     call.note = note
+    if (verdict.kind === 'wait') await freeIfPurged(limit, state, this.#deps)
     if (isPilingUp === true) this.#warnOfPile(call.task.name)
     if (closedTaskId !== undefined) await link.call((store) => store.wakeCalls([entryPrefixOf(closedTaskId)]))
     return verdict

@@ -47,8 +47,8 @@ export interface KeyState extends Bursts {
   readonly writtenAt: number
   /** Holds the key from outside the store until its deadline: a retried flow, or a call that a worker of 0.3 has put off. */
   readonly owner: { readonly id: string; readonly order: number; readonly deadline: number } | null
-  /** The ids of the tasks of that flow that have arrived and not ended. */
-  readonly resumed?: readonly string[]
+  /** The tasks of that flow that have arrived and not ended. */
+  readonly resumed?: readonly { readonly id: string; readonly queue: string; readonly at: number }[]
   /** The latest run that ended with a result. */
   readonly last: EndedRun | null
   /** The order of the latest debounced call that has started. */

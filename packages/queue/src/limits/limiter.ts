@@ -142,7 +142,7 @@ export class Limiter {
     const stored = StoredCall.of(task.deliveries[0])
     // A hold that is not written only lets a duplicate run.
     if (stored === undefined && readResumedHolds(task.call).length > 0)
-      this.#host.track(this.updateResumedHolds(task.call, null).catch(() => undefined))
+      this.#host.track(this.updateResumedHolds(task.call, { queue: task.queue }).catch(() => undefined))
     if (!this.#limits.has(task.name)) {
       if (stored?.claim.line === freeLine && stored.claim.holder === this.#turn?.claim.holder) {
         this.#turn = null
@@ -203,7 +203,7 @@ export class Limiter {
     this.poll()
   }
 
-  updateResumedHolds(call: TaskCall, end: ResumedEnd | null): Promise<void> {
+  updateResumedHolds(call: TaskCall, end: ResumedEnd | { readonly queue: string }): Promise<void> {
     return updateResumedHolds(call, end, this.#deps.records, (task) => this.#limits.findUniqueMs(task))
   }
 

@@ -9,6 +9,8 @@ import { readReplacedCalls } from '../canvas/replaced-calls.ts'
 import type { HasHeaders } from '../revocation/call-time.ts'
 import type { KeyRecords } from './key-records.ts'
 import { endRun, type KeyState, type Outcome } from './key-state.ts'
+import { wasPurged } from './purge-marks.ts'
+import type { StoreLink } from './store-link.ts'
 import type { MergeLimit } from './task-limits.ts'
 
 const holdsHeader = 'celeriac_holds'
@@ -50,23 +52,23 @@ export function resumeHolds(old: HasHeaders): Readonly<Record<string, string>> {
   return all.length === 0 ? {} : { [holdsHeader]: JSON.stringify(all) }
 }
 
-function hold(state: KeyState, resumed: readonly string[], now: number): KeyState {
+function hold(state: KeyState, resumed: NonNullable<KeyState['resumed']>, now: number): KeyState {
   const deadline = now + (resumed.length > 0 ? holdMs.task : holdMs.gap)
   return { ...state, resumed, owner: { id: ownerId, order: 0, deadline } }
 }
 
-/** Notes that a task has arrived or, with `end`, has ended. @throws what the store throws */
+/** Notes that a task has arrived from a queue, or has ended. @throws what the store throws */
 export async function updateResumedHolds(
   call: TaskCall,
-  end: ResumedEnd | null,
+  end: ResumedEnd | { readonly queue: string },
   records: KeyRecords,
   findPeriodMs: (task: string) => number,
 ): Promise<void> {
   const update = ({ task, key, isLast }: Hold): Promise<unknown> => {
     const limit: MergeLimit = { kind: 'unique', key, periodMs: findPeriodMs(task), longestMs: Infinity }
     const change = (state: KeyState, now: number): KeyState => {
-      const others = (state.resumed ?? []).filter((id) => id !== call.id)
-      if (end === null) return hold(state, [...others, call.id], now)
+      const others = (state.resumed ?? []).filter(({ id }) => id !== call.id)
+      if ('queue' in end) return hold(state, [...others, { id: call.id, queue: end.queue, at: now }], now)
       if (!isLast && (!end.isBroken || others.length > 0)) return hold(state, others, now)
       const freed = { ...state, owner: null, resumed: [] }
       const run = { id: `${call.id}/0`, arrivedAt: now, order: now, isUnordered: true, startedAt: now }
@@ -75,4 +77,17 @@ export async function updateResumedHolds(
     return records.update(limit, (state, now) => ({ state: change(state, now) }))
   }
   await Promise.all(readResumedHolds(call).map(update))
+}
+
+/** A purged task never ends, so a call that waits for the key frees it. @throws what the store throws */
+export async function freeIfPurged(
+  limit: MergeLimit,
+  { resumed = [] }: KeyState,
+  { records, link }: { readonly records: KeyRecords; readonly link: StoreLink },
+): Promise<void> {
+  for (const { queue, at } of resumed)
+    if (await link.call((store) => wasPurged(store, [queue], at)))
+      return void (await records.update(limit, (state) => ({
+        state: { ...state, owner: null, resumed: [] },
+      })))
 }

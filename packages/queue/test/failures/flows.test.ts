@@ -225,6 +225,24 @@ describe('the unique key of a replaced task', () => {
     expect(await next.result()).toBe(1)
   })
 
+  it('is freed if a task of its retry is purged', async () => {
+    const { app, sync, pass, retryAll } = await setUp(({ page }) => (page === 0 ? later.si() : null), unique)
+    let runs = 0
+    const later = app.task('later', z.tuple([]), (_, ctx) =>
+      runs++ === 0 ? Promise.reject(new RangeError('no')) : ctx.retry({ countdown: 600 }),
+    )
+    await sync.delay(0)
+    await pass(3_000)
+    await retryAll()
+    const next = await sync.delay(1)
+    await pass(1_000)
+    expect(await next.status()).toBe('PENDING')
+    await app.purge()
+    const last = await sync.delay(2)
+    await pass(3_000)
+    expect(await last.result()).toBe(2)
+  })
+
   it('outlasts the expiry of the call', async () => {
     const { sync, ran, pass } = await setUp(fanOut, unique)
     const first = await sync.applyAsync({ args: [0], expires: 0.5 })
@@ -309,7 +327,7 @@ it('frees the unique key of a retried flow whose task is parked', async () => {
         void worker.abort()
         isDead = true
       })
-      app.task('sync', z.tuple([z.int()]), ([page], { replace }) => page || replace(job.si()), {
+      app.task('sync', z.tuple([z.int()]), ([page], ctx) => page || ctx.replace(job.si()), {
         unique: { for: 0, key: () => 'all' },
       })
       const worker = await app.worker({ logger: silentLogger() })
