@@ -1,6 +1,7 @@
 /** A call that has replaced itself has no message any more, so the tasks of its replacement carry what is known of it. */
 import { flowHeader } from '@celeriac/celery'
 import { z } from 'zod'
+import { parseJsonHeader } from '../json-header.ts'
 import { earlierIdsSchema, readEarlierIds, type HasHeaders } from '../revocation/call-time.ts'
 
 const replacedCallSchema = z.object({
@@ -25,14 +26,8 @@ export type ReplacedCall = z.output<typeof replacedCallSchema>
 const none: readonly ReplacedCall[] = []
 
 /** Lists the calls whose replacement this message is part of, outermost first. */
-export function readReplacedCalls({ headers }: HasHeaders): readonly ReplacedCall[] {
-  const text = headers?.[flowHeader]
-  try {
-    return typeof text === 'string' ? flowSchema.parse(JSON.parse(text)) : none
-  } catch {
-    return none
-  }
-}
+export const readReplacedCalls = ({ headers }: HasHeaders): readonly ReplacedCall[] =>
+  parseJsonHeader(flowSchema, headers?.[flowHeader]) ?? none
 
 /** Lists the earlier ids of this message's call, and of the calls whose replacement it is part of. */
 export const listEarlierIds = (message: HasHeaders): readonly z.output<typeof earlierIdsSchema>[] =>

@@ -2,6 +2,7 @@ import { readIdentity, type TaskCall } from '@celeriac/celery'
 import { retryOfHeader } from '@celeriac/contracts/messages'
 import type { Instant } from '@celeriac/core'
 import { z } from 'zod'
+import { parseJsonHeader } from '../json-header.ts'
 
 /** Release 0.4 writes and reads the time of a limited call here. Programs may set it too, so it takes precedence. */
 export const sentHeader = 'celeriac_debounce_sent'
@@ -52,14 +53,9 @@ const identify = ({ id, replacedTaskNesting }: TaskCall): string => `${id}/${rep
 
 export function readNote(call: TaskCall): CallNote {
   const id = identify(call)
-  const text = call.headers[noteHeader]
-  try {
-    const note = typeof text === 'string' ? noteSchema.parse(JSON.parse(text)) : null
-    if (note?.id === id) return note
-  } catch {
-    // Without its note the call is treated as new, which can repeat work but loses none.
-  }
-  return { id, waits: 0, position: null, missed: null }
+  const note = parseJsonHeader(noteSchema, call.headers[noteHeader])
+  // Without its note the call is treated as new, which can repeat work but loses none.
+  return note?.id === id ? note : { id, waits: 0, position: null, missed: null }
 }
 
 export interface CallTimes {

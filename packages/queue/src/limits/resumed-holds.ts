@@ -6,6 +6,7 @@
 import { flowHeader, type TaskCall } from '@celeriac/celery'
 import { z } from 'zod'
 import { readReplacedCalls } from '../canvas/replaced-calls.ts'
+import { parseJsonHeader } from '../json-header.ts'
 import type { HasHeaders } from '../revocation/call-time.ts'
 import type { KeyRecords } from './key-records.ts'
 import { endRun, type KeyState, type Outcome } from './key-state.ts'
@@ -34,14 +35,8 @@ const none: readonly Hold[] = []
 
 export const isInFlow = ({ headers }: TaskCall): boolean => flowHeader in headers || holdsHeader in headers
 
-export function readResumedHolds({ headers }: HasHeaders): readonly Hold[] {
-  const text = headers?.[holdsHeader]
-  try {
-    return typeof text === 'string' ? holdsSchema.parse(JSON.parse(text)) : none
-  } catch {
-    return none
-  }
-}
+export const readResumedHolds = ({ headers }: HasHeaders): readonly Hold[] =>
+  parseJsonHeader(holdsSchema, headers?.[holdsHeader]) ?? none
 
 /** Gives the header for a task that is sent in place of the one with this id and these headers. */
 export function resumeHolds(old: HasHeaders): Readonly<Record<string, string>> {

@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import { returnsHeader } from '@celeriac/celery'
 import type { Consumer, CopyCheck, CopyState, Delivery, QueueSpec } from '@celeriac/core'
 import { z } from 'zod'
+import { parseJsonHeader } from '../json-header.ts'
 import { declareMissing } from '../declare-missing.ts'
 import type { Destinations } from '../destinations.ts'
 import { copyOf, notedReturns } from '../worker/delivery/redelivery.ts'
@@ -149,10 +150,5 @@ export class SafetyCopies {
 }
 
 /** A message without a readable note matches no stored call, so it goes to the call's queue. */
-function readCopyNote({ headers }: Delivery): CopyNote {
-  try {
-    return copySchema.parse(JSON.parse(headers?.[copyHeader] as string))
-  } catch {
-    return { id: '', storedAt: 1, checks: 0 }
-  }
-}
+const readCopyNote = ({ headers }: Delivery): CopyNote =>
+  parseJsonHeader(copySchema, headers?.[copyHeader]) ?? { id: '', storedAt: 1, checks: 0 }

@@ -5,6 +5,7 @@
 import { callHeader, parseIdentity } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
 import { z } from 'zod'
+import { parseJsonHeader } from '../json-header.ts'
 
 /** Holds when a call was applied, if its instance does not say. Release 0.4 reads only this. */
 export const madeHeader = 'celeriac_made'
@@ -40,12 +41,6 @@ export const writeEarlierIds = (id: string, ids: readonly string[], at: Instant)
 
 /** A header that names another id was passed on with that call's headers, and is ignored. */
 export function readEarlierIds({ id, headers }: HasHeaders): z.output<typeof earlierIdsSchema> | null {
-  const text = headers?.[earlierIdsHeader]
-  if (typeof text !== 'string') return null
-  try {
-    const earlier = earlierIdsSchema.parse(JSON.parse(text))
-    return earlier.id === (id ?? headers?.['id']) ? earlier : null
-  } catch {
-    return null
-  }
+  const earlier = parseJsonHeader(earlierIdsSchema, headers?.[earlierIdsHeader])
+  return earlier?.id === (id ?? headers?.['id']) ? earlier : null
 }
