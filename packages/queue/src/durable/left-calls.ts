@@ -17,7 +17,7 @@ const headStartMs = { before: 100, after: 500 }
 export const hasWaited = (call: TaskCall): boolean =>
   call.headers[waitedHeader] !== undefined && call.headers[waitedHeader] === journalKeyOf(call)
 
-export interface LeftWait {
+interface LeftWait {
   readonly header: string
   readonly waitedMs: number
   /** The call goes on when this is no longer positive. */

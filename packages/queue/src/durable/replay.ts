@@ -209,6 +209,7 @@ export class Replay {
     }
   }
 
+  /** The steps whose retriable errors the handler has awaited, and so may have caught. */
   get #caught(): readonly string[] {
     return this.#retriable.filter((name) => this.#awaited.has(name))
   }

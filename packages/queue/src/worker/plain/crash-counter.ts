@@ -12,7 +12,6 @@ import { suspiciousReturns } from './quarantine.ts'
 import type { StepDeps } from './settling/step-runner.ts'
 import type { HeldTasks } from './waiting/held-tasks.ts'
 
-const mostCrashes = 8
 const pollMs = 250
 const turnAwayMs = 2_000
 /** A suspect waits this long for running tasks, and then holds back new ones as long, because it may need one of them. */
@@ -22,13 +21,8 @@ export const isSuspect = (delivery: Delivery): boolean =>
   notedReturns(delivery, crashesHeader) >= suspiciousReturns && StoredCall.of(delivery) === undefined
 
 /** Other queues and the limit store count by themselves. */
-const isClassic = (delivery: Delivery): boolean =>
+export const isClassic = (delivery: Delivery): boolean =>
   delivery.deliveryCount === 0 && StoredCall.of(delivery) === undefined
-
-export const isUncounted = (delivery: Delivery): boolean => delivery.redelivered && isClassic(delivery)
-
-export const hasCrashedTooOften = (delivery: Delivery): boolean =>
-  isUncounted(delivery) && notedReturns(delivery, crashesHeader) + 1 >= mostCrashes
 
 export class CrashCounter {
   readonly #held: HeldTasks

@@ -105,10 +105,6 @@ export class Quarantine {
     return delivery.deliveryCount >= limit && notedReturns(delivery, rescuesHeader) < mostRescues
   }
 
-  rescue(delivery: Delivery): Promise<boolean> {
-    return replaceWithCopy(delivery, this.#node.publisher)
-  }
-
   /** Runs a redelivered task: a suspect in a child process, any other in its usual pool. */
   async run(task: PlainTask, usual: TaskPool, run: (pool: TaskPool) => void | Promise<void>): Promise<void> {
     const name = markerName(task.call)

@@ -4,7 +4,7 @@ import { AppError, type Delivery } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
 import { notedReturns } from '../delivery/redelivery.ts'
-import { hasCrashedTooOften, isUncounted, type CrashCounter } from './crash-counter.ts'
+import { isClassic, type CrashCounter } from './crash-counter.ts'
 import {
   defaultDeliveryLimit,
   markerName,
@@ -14,6 +14,8 @@ import {
 } from './quarantine.ts'
 import { failParked } from './settling/parked-calls.ts'
 import type { TaskRunDeps } from './task-run.ts'
+
+const mostCrashes = 8
 
 /** Counts and parks the calls that come back after their worker has died, where the broker does not. */
 export class ReturnedCalls {
@@ -29,14 +31,14 @@ export class ReturnedCalls {
 
   /** Gives null for a delivery that the worker takes as it is. The promise tells whether the delivery is settled. */
   screen(delivery: Delivery, call: TaskCall): Promise<boolean> | null {
-    if (this.#crashes !== undefined) {
-      if (hasCrashedTooOften(delivery)) return this.#park(delivery).then(() => true)
-      return isUncounted(delivery) ? this.#count(delivery, call) : this.#crashes.turnAway(delivery)
-    }
+    if (this.#crashes !== undefined)
+      return delivery.redelivered && isClassic(delivery)
+        ? this.#count(delivery, call)
+        : this.#crashes.turnAway(delivery)
     // A stored call was checked when it came from the broker.
     const isReturned = delivery.redelivered && StoredCall.of(delivery)?.claim.returns !== 0
     return isReturned && this.#quarantine?.needsCopy(delivery, call)
-      ? this.#quarantine.rescue(delivery)
+      ? replaceWithCopy(delivery, this.#deps.publisher)
       : null
   }
 
@@ -51,7 +53,9 @@ export class ReturnedCalls {
   /** A copy goes to the end of its queue, so a marker in a shared backend stands for the first return. */
   async #count(delivery: Delivery, call: TaskCall): Promise<boolean> {
     const { app, logger, publisher } = this.#deps
-    if (isSharedBackend(app.backend) && notedReturns(delivery, crashesHeader) === 0)
+    const crashes = notedReturns(delivery, crashesHeader)
+    if (crashes + 1 >= mostCrashes) return this.#park(delivery).then(() => true)
+    if (isSharedBackend(app.backend) && crashes === 0)
       if (!(await markInBackend(`returned.${markerName(call)}`, app.backend, logger))) return false
     return replaceWithCopy(delivery, publisher)
   }

@@ -6,7 +6,7 @@ import { silentLogger } from '@celeriac/runtime'
 import { expect, onTestFinished, test } from 'vitest'
 import { MemoryBackend } from '../../../src/index.ts'
 import { PlainTask } from '../../../src/worker/plain/plain-task.ts'
-import { Quarantine } from '../../../src/worker/plain/quarantine.ts'
+import { Quarantine, replaceWithCopy } from '../../../src/worker/plain/quarantine.ts'
 
 const call = newCall('id', 'crash', [], {})
 const child = { resize: async () => {}, stop: async () => {} }
@@ -26,7 +26,7 @@ async function countDeaths(backend, directory: string | null = null): Promise<nu
       deliveryCount: 0,
       ack() {},
     }
-    const isCopied = quarantine.needsCopy(first, call) && (await quarantine.rescue(first))
+    const isCopied = quarantine.needsCopy(first, call) && (await replaceWithCopy(first, publisher))
     const task = new PlainTask(
       call,
       { options: {} },
