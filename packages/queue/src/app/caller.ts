@@ -142,7 +142,7 @@ export class Caller {
     }
   }
 
-  /** The call does not wait for the read of the states that its ids hold already. */
+  /** Reads the states that earlier calls left under these ids, so that the handle can ignore them. Sending does not wait for that. */
   #accessFor(instance: CallInstance, ids: readonly string[]): ResultAccess {
     const { access, connections } = this.#deps
     const earlier = Promise.all(

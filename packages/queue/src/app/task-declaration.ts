@@ -199,7 +199,7 @@ export class TaskDeclaration<
     return this.#middleware.run({ task: this.name, args, kwargs, context }, run) as Promise<Result>
   }
 
-  /** The valid fields of an invalid call may name the record to mark as failed. The others must not pass for their types. */
+  /** Gives the arguments for `onFailure`. It may need the valid fields of an invalid call, so only the invalid ones throw. */
   #readFailed({ args, kwargs }: TaskCall, given: KeptInput | undefined): object {
     const input = new CallInput(this.#schema, this.#parameters, args, kwargs)
     const kept = given?.digest === input.digest ? given : undefined

@@ -32,7 +32,7 @@ import type { KeptInput, StepKind, StepOutcome } from './step-protocol.ts'
 /** Another run has opened the journal. */
 export class TakenOver extends Error {}
 
-/** The input does not count, because the size of its message bounds it. */
+/** The kept input does not count towards the journal's limit, so large arguments leave the steps their room. */
 const sizeOf = ({ name, value }: Omit<JournalEntry, 'at'>): number =>
   name === 'call' || name.startsWith('input:') ? 0 : Buffer.byteLength(value)
 
@@ -76,7 +76,7 @@ export class CallJournal {
   /** Takes the journal for a handler. @throws StepError, TakenOver, and what the store throws */
   async open(input?: KeptInput): Promise<void> {
     const { call, returns, task } = this.#task
-    // A call that is refused has no code here.
+    // A refused call has only a placeholder task, which has no version.
     if (task.options.durable === true) this.own = await this.#deps.versions.find(task)
     const head: JournalRecord = {
       type: 'call',

@@ -144,7 +144,7 @@ export class DurableCalls {
   awaitsOtherCode(task: RegisteredTask | null, call: TaskCall, delivery: Delivery): boolean {
     if (task?.options.durable === true || !hasWaited(call)) return false
     const { app, clock, journal, logger } = this.#deps
-    // Such an entry only holds the place of its retry.
+    // An entry with `awayUntil` never runs. It only holds the place of its retry.
     if (!journal.isAvailable || StoredCall.of(delivery)?.note.awayUntil !== undefined) return false
     if (measureWait(call, app, clock.now(), true).leftMs > 0) return true
     logger.warn({ task: call.task, task_id: call.id }, overruledWarning)

@@ -162,7 +162,7 @@ export class DurableRun {
     this.#caught = request.caught ?? []
     if (request.isMismatch === true) await this.#onMismatch()
     if (this.#state === 'left') {
-      // This code cannot finish the call, so it must not keep the earlier code away.
+      // This code cannot finish the call, so it withdraws its version. Otherwise older workers would leave the call too.
       const withdrawn = journal.state.hasOneVersion ? [] : [journal.note({ version: 0 })]
       const records = [...this.#recordOutcomes(request.kind === 'sync' ? request.finished : []), ...withdrawn]
       if (records.length > 0) await journal.append(records)
@@ -228,7 +228,7 @@ export class DurableRun {
     }
   }
 
-  /** A worker that did not stand back yet may have beaten the right one, so the call is offered again at once. */
+  /** If this worker was not standing back, a worker with the right code had no head start, so the next round offers the call again. */
   async #leave(): Promise<JobEnd> {
     const [task, deps] = [this.#task, this.#deps]
     const wait = measureWait(task.call, deps.app, deps.clock.now(), task.task.options.durable !== true)

@@ -1,7 +1,7 @@
 /**
  * Finds out whether a handler fits its journal. The same code asks for the same steps again, so a recorded step that it
- * does not ask for shows other code. Two things break that rule without a change: I/O outside steps, after which steps are
- * asked for at any time, and a retry, which may take another branch.
+ * does not ask for shows that the code has changed. There are two exceptions. A retry may take another branch, which is
+ * called a fork here. A handler that awaits I/O outside steps is called loose, and may ask for its steps in any order.
  */
 import type { RunNotes, RunStart } from './step-protocol.ts'
 
@@ -52,7 +52,7 @@ export class ExpectedSteps {
     this.#hasEndedInAnswer = this.isAnswering
   }
 
-  /** Once newer code has added its steps, the journal's order is no longer that of any handler. */
+  /** Tells whether the order of steps can show a skipped one. It cannot once two versions have both added steps. */
   get mayBeSkipped(): boolean {
     return this.#missing.size > 0 && (this.#hasOneVersion || this.#isHandover) && this.#looseness === 'none'
   }

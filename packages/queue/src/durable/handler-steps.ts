@@ -84,7 +84,7 @@ const decodeValue = ({ text, casts }: StepOutcome): unknown =>
   text === undefined ? undefined : applyChanges(decodeJson(text), casts)
 
 const onRetriesRead = Symbol('on retries read')
-/** All requests share this getter, because one of its own would be slow to make. */
+/** All requests share this getter, because defining a new getter for each run is slow. */
 const retriesProperty: PropertyDescriptor = {
   get(this: { readonly [onRetriesRead]: () => number }): number {
     return this[onRetriesRead]()
@@ -123,7 +123,7 @@ export class HandlerSteps {
     )
     const ending = await replay.drive((error) => this.#blame(error, new Set()))
     if ('value' in ending) return ending.value
-    // The step's own error object may be thrown again by other calls, so only the recorded one carries the mark.
+    // Throw the recorded error if it must not be retried. The original cannot carry that mark, because other calls may share it.
     if (ending.error instanceof Error && Reflect.get(ending.error, retriedMark) === false) throw ending.error
     throw this.#originals.get(this.#sources.get(ending.error)) ?? ending.error
   }

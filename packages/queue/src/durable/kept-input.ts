@@ -119,7 +119,7 @@ export class CallInput {
   }
 }
 
-/** The checks come first, because they also trim values and choose between the branches of a union. */
+/** Skips refinements only if parsing with them fails, because checks also trim values and choose the branch of a union. */
 function parseAgain(
   schema: z.ZodType,
   sent: unknown,

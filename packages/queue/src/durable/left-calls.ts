@@ -1,12 +1,13 @@
 /**
- * A run that finds the work of other code leaves its call in the journal, for a worker that has that code. The call falls due
- * at the start of a round. Workers that have left a call look late in each round, so that any other worker takes it first.
+ * If a journal does not fit this worker's code, the worker leaves the call: it parks it again, for a worker with other code.
+ * Left calls fall due at the start of a round of two seconds. A worker that has left a call stands back, which means that it
+ * does not poll early in each round. Any other worker therefore gets the call first.
  */
 import type { TaskCall } from '@celeriac/celery'
 import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import { journalKeyOf, waitedHeader } from './journal-records.ts'
 
-/** Holds the time since which workers have left the call, and its retries then. A run that goes on removes it. */
+/** Holds `SINCE/RETRIES`: when the call was first left, and its retry count then. A run that goes on removes it. */
 export const leftHeader = 'celeriac_left'
 
 const defaultWaitMs = 600_000

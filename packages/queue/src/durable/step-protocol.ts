@@ -55,7 +55,7 @@ export interface KeptInput {
 /** Facts that a run adds to its journal, beside the records of steps. */
 export interface RunNotes {
   readonly input?: KeptInput
-  /** These steps have begun, and are taking their time. */
+  /** These steps have been running for more than 100 ms. */
   readonly running?: readonly string[]
   /** The next attempt may take another branch, without these steps. */
   readonly optional?: readonly string[]
@@ -65,10 +65,10 @@ export interface RunNotes {
 
 /** The facts of the journal that a handler needs before it starts. */
 export interface RunStart {
-  /** It is absent if the journal has none, or has just got the one that the run offered. */
+  /** The kept input. It is absent if the journal has none, or has just stored the one that this run sent with `open`. */
   readonly input?: KeptInput | undefined
   readonly hasTakenOffer: boolean
-  /** A worker that keeps no input has accepted these arguments. */
+  /** A worker of 0.5.0, which keeps no input, has accepted these arguments. */
   readonly wasAccepted: boolean
   /** The steps that the handler must ask for again, in the journal's order. */
   readonly expected: readonly string[]

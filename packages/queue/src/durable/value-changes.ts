@@ -8,7 +8,7 @@ type Path = readonly (string | number)[]
 /** Stands for a class instance or a function, which only the code that made it can make again. */
 export const opaque = Symbol('opaque')
 
-/** Each gets the change's own value, or else the value that is in its place. */
+/** Builds the value for each kind of change, from the change's data or else from the value that it replaces. */
 const makers = {
   value: (given: unknown) => given,
   undefined: () => undefined,

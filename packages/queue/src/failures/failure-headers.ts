@@ -10,7 +10,7 @@ export const journalHeader = 'celeriac_journal'
 /** Only in the record of a replaced call: the ids of the calls of its replacement that failed. */
 export const causesHeader = 'celeriac_causes'
 
-/** Only in a recorded message: names the calls that keep their order with this one. */
+/** Only in a recorded message: the key of the call's `ordered` limit. */
 export const laneHeader = 'celeriac_lane'
 
 /** Holds the due time of a scheduled call in ISO 8601, for the handler. */

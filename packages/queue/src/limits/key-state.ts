@@ -310,7 +310,7 @@ export function endRun(
   const { arrivedAt, order, isSuccess } = ended
   const endedAt = Math.max(now, before.writtenAt) + tickMs
   if (limit.kind === 'debounce') {
-    // A call that joins a burst takes a new turn, so the burst that is next must close, or it might never get one.
+    // Stop coalescing into the next burst. Each call that joins it restarts its wait, so it might otherwise never run.
     const open = before.open && { ...before.open, isBehind: false }
     return write(before, { last: { ...ended, endedAt }, running: undefined, open }, now, now)
   }

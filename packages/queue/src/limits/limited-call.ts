@@ -69,7 +69,7 @@ export class LimitedCall {
     const { note, task, entryId } = this
     const { id: taskId, parentId, retries } = task.call
     const times = readTimes(task.call)
-    // A resent unique call counts from its arrival. By its own time, it would get the failure that it is to make up for.
+    // The retry of a failed unique call counts from its arrival. With its original time, it would be answered with that failure.
     const { madeAt, sentAt, origin, isResent } =
       times.isResent && this.limits.merge?.kind === 'unique' ? noTimes : times
     return {

@@ -140,7 +140,7 @@ export class Limiter {
   /** Takes over a task that is due, and returns false if it has no limits. */
   tryAdmit(task: PlainTask): boolean {
     const stored = StoredCall.of(task.deliveries[0])
-    // A hold that is not written only lets a duplicate run.
+    // Errors are ignored, because a missing hold only lets a duplicate run.
     if (stored === undefined && readResumedHolds(task.call).length > 0)
       this.#host.track(this.updateResumedHolds(task.call, { queue: task.queue }).catch(() => undefined))
     if (!this.#limits.has(task.name)) {

@@ -54,7 +54,7 @@ export function identifyRetry(failed: FailedIdentity, id: string, now: Instant):
   return {
     ...pick(headers, dueHeader, takesFailureHeader),
     ...resumeHolds({ id: taskId, headers }),
-    // Workers of 0.5 go by this time. By the first one, they would answer a unique call with its own failure.
+    // Workers of 0.5 read this time. With the original time, they would answer a unique call's retry with its old failure.
     [sentHeader]: now.toFixed(4),
     [callHeader]: writeIdentity({ time: findTime(failed) ?? now, isDeferred, id }),
     [earlierIdsHeader]: writeEarlierIds(id, [...earlier, taskId], now),

@@ -1,7 +1,7 @@
 /**
- * A classic queue redelivers a task that kills its workers for ever, and a worker without child processes cannot quarantine
- * it. So copies count the returns. Every call that the worker held is counted too, so a suspect runs alone long before it
- * reaches the limit, and other suspects wait at the broker meanwhile.
+ * A worker without child processes cannot quarantine a poison task, and a classic queue has no delivery limit. The worker
+ * therefore republishes each redelivered message with a count of crashes. A crash raises the count of every call that the
+ * worker held, so a call with several crashes, a suspect, runs alone. Only the culprit then reaches the limit.
  */
 import { crashesHeader } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
@@ -14,13 +14,13 @@ import type { HeldTasks } from './waiting/held-tasks.ts'
 
 const pollMs = 250
 const turnAwayMs = 2_000
-/** A suspect waits this long for running tasks, and then holds back new ones as long, because it may need one of them. */
+/** Bounds both the suspect's wait for running tasks and the wait of new tasks for the suspect, which may depend on each other. */
 const aloneMs = 60_000
 
 export const isSuspect = (delivery: Delivery): boolean =>
   notedReturns(delivery, crashesHeader) >= suspiciousReturns && StoredCall.of(delivery) === undefined
 
-/** Other queues and the limit store count by themselves. */
+/** Quorum queues and the limit store count their own redeliveries. */
 export const isClassic = (delivery: Delivery): boolean =>
   delivery.deliveryCount === 0 && StoredCall.of(delivery) === undefined
 

@@ -12,7 +12,7 @@ export const isArgumentsFailure = (end: TaskEnd): boolean =>
   end.kind === 'failed' && ['TypeError', 'ValidationError'].includes(end.failure.exception.exc_type)
 
 export function mayNeedNewerWorker({ task, call }: PlainTask, end: TaskEnd): boolean {
-  // A durable call that has waited has had this wait in its journal.
+  // A durable call that has been parked waits for a newer worker in its journal instead.
   if (hasWaited(call)) return false
   if (end.kind === 'refused') return end.reason === 'unknown'
   // The handler may throw the same errors itself, after it has done some work.

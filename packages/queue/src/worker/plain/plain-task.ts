@@ -31,7 +31,7 @@ export class PlainTask extends ReceivedTask {
   isQuarantined = false
   /** Null for a task without limits across the fleet. */
   limited: TaskLimitState | null = null
-  /** This worker leaves the durable call to other code, with this header. */
+  /** The value of `leftHeader`, if this worker leaves the durable call to a worker with other code. */
   left: string | null = null
   /** It has not run, and gets the outcome of the unique or debounced call that has. */
   isMerged = false

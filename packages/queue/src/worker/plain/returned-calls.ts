@@ -50,7 +50,7 @@ export class ReturnedCalls {
     return isSpent ? this.#park(delivery) : null
   }
 
-  /** A copy goes to the end of its queue, so a marker in a shared backend stands for the first return. */
+  /** Counting moves a call to the end of its queue, so the first return only leaves a marker in a shared backend. */
   async #count(delivery: Delivery, call: TaskCall): Promise<boolean> {
     const { app, logger, publisher } = this.#deps
     const crashes = notedReturns(delivery, crashesHeader)
