@@ -908,6 +908,7 @@ pages:
         tests:
           - packages/queue/test/calls-model/calls-model.test.ts
           - packages/queue/test/failures/same-call.test.ts
+          - packages/queue/test/failures/merged-retries.test.ts
           - apps/scheduler/test/tasks/flow-failures.itest.ts > retries go oldest first, are revoked by their first id, and run once if the application retries too
       - says: [The retry of a poison]
         tests:

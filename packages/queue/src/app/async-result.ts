@@ -94,7 +94,9 @@ export class AsyncResult<Value = unknown> implements AnyResult<Value> {
       status === 'SUCCESS' ? null : await renewResult(this.toJSON(), this.#access, status === 'FAILURE')
     if (retried === null) return this
     const latest = await (this.#access.resultOf(retried) as AsyncResult<Value>).followRetries()
-    return this.#isIgnored ? new AsyncResult(latest.id, this.#access, latest.parent, true) : latest
+    return this.#isIgnored
+      ? new (this.constructor as typeof AsyncResult)(latest.id, this.#access, latest.parent, true)
+      : latest
   }
 
   /** Workers do not start the task any more; with `terminate`, the one that runs it ends it. */

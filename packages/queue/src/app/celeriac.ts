@@ -9,7 +9,7 @@ import type { DurableContext } from '../durable/durable-context.ts'
 import { emitEvent } from '../durable/events.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import type { FailedCall, FailureFilter } from '../failures/failed-call.ts'
-import { addRetries, findRetryResult } from '../failures/retry/retry-marks.ts'
+import { cancelFailures, findRetryResult } from '../failures/retry/retry-marks.ts'
 import { HistoryPolicies } from '../history/history-options.ts'
 import { AppLimits } from '../limits/app-limits.ts'
 import type { LookupDeps } from '../lookup/find-calls.ts'
@@ -76,7 +76,7 @@ export class Celeriac {
         serializer: controlSerializer(options),
       },
       async (given, send) => {
-        const ids = await addRetries(this.#limits.journal, given, clock)
+        const ids = await cancelFailures(this.#limits.journal, given, clock)
         const sent = await this.#connections.revocations.revoke(ids, (further) =>
           send({ task_id: ids, ...further }),
         )

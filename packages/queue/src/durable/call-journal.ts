@@ -5,6 +5,7 @@ import {
   AppError,
   maskedValue,
   type JournalAnswer,
+  type JournalContents,
   type JournalEntry,
   type JournalWrite,
 } from '@celeriac/core'
@@ -18,13 +19,16 @@ import {
   callPrefixOf,
   JournalState,
   decodeRecord,
+  digest,
   encodeRecord,
   journalKeyOf,
   journalPrefixOf,
   keptMs,
+  mergedKeyOf,
 } from './journal-records.ts'
 import type { JournalNotes, JournalRecord, StepState } from './journal-records.ts'
 import { readLatestJournal } from './latest-journal.ts'
+import { leadsGroup } from './parked-entry.ts'
 import { hasWaited } from './left-calls.ts'
 import { journalFull, journalLimits, StepError } from './step-protocol.ts'
 import type { KeptInput, StepKind, StepOutcome } from './step-protocol.ts'
@@ -174,7 +178,8 @@ export class CallJournal {
     // The scheduler knows no key for a call that was revoked, or whose message was withheld.
     const prefix =
       typeof callKey === 'string' ? callPrefixOf(failedId, callKey, task) : journalPrefixOf(failedId)
-    const { entries = [] } = (await readLatestJournal(journal, prefix)) ?? {}
+    const found = (await readLatestJournal(journal, prefix)) ?? (await this.#readShared(failedId))
+    const entries = await this.#followResumed(found?.entries ?? [])
     const before = new JournalState(entries)
     if (before.task !== task) {
       logger.warn({ task, task_id: id }, 'the retried call has no journal, so it starts at its first step')
@@ -185,6 +190,27 @@ export class CallJournal {
       .map(decodeRecord)
       .filter((record) => record.type !== 'end' || record.state === null)
       .map((record) => (record.type === 'blamed' ? { ...record, failedRetries: -1 } : record))
+  }
+
+  /** A duplicate has no journal, but names the call whose failure it has shared. */
+  async #readShared(failedId: string): Promise<JournalContents | undefined> {
+    const { journal } = this.#deps
+    const leader = (await journal.read(mergedKeyOf(failedId))).entries.at(-1)
+    return leader && readLatestJournal(journal, journalPrefixOf(leader.name))
+  }
+
+  /** Merged unique calls are each retried, so every retry must go on from the last one that ran. They never overlap. */
+  async #followResumed(entries: readonly JournalEntry[]): Promise<readonly JournalEntry[]> {
+    const { journal } = this.#deps
+    const { journalId } = new JournalState(entries)
+    if (journalId === '' || !leadsGroup(this.#task) || this.#task.startedAt === null) return entries
+    const key = `resumed:${digest(journalId)}`
+    await journal.write({ key, action: 'put', entries: [{ name: this.key, value: '' }], keepMs: keptMs.open })
+    for (const { name } of (await journal.read(key)).entries.toReversed()) {
+      const later = name === this.key ? [] : (await journal.read(name)).entries
+      if (later.length > 0) return new JournalState(later).end === 'succeeded' ? entries : later
+    }
+    return entries
   }
 
   #notePrivacy(outcome: StepOutcome | undefined): void {

@@ -22,7 +22,7 @@ import { DueFeed } from './due-feed.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { DurableRun } from './durable-run.ts'
 import { recordEnd } from './end-call.ts'
-import { hasRunBefore, journalPrefixOf, keptMs } from './journal-records.ts'
+import { hasRunBefore, journalPrefixOf, keptMs, mergedKeyOf } from './journal-records.ts'
 import { hasWaited, measureWait, overruledWarning } from './left-calls.ts'
 
 const warningIntervalMs = 60_000
@@ -164,6 +164,8 @@ export class DurableCalls {
   /** Settles a call that does not run. One that has run before ends its journal and its children first. */
   async endUnrun(task: PlainTask, end: TaskEnd, settle: () => Promise<void>): Promise<void> {
     const deps = this.#deps
+    if (end.kind === 'failed' && task.mergedWith && task.task.options.durable === true)
+      await this.#noteMerged(task.id, task.mergedWith)
     const isRetriable = end.kind === 'refused' || (end.kind === 'failed' && hasRunBefore(task.call, false))
     if (!isRetriable || deps.tasks.find(task.name)?.options.durable !== true) return settle()
     const journal = new CallJournal(task, deps)
@@ -198,6 +200,14 @@ export class DurableCalls {
         () => this.#poll(),
         () => undefined,
       ),
+    )
+  }
+
+  /** Its retry must go on from the steps of the call that ran, or a double click could be charged twice. */
+  async #noteMerged(id: string, leaderId: string): Promise<void> {
+    const write = { key: mergedKeyOf(id), entries: [{ name: leaderId, value: '' }], keepMs: keptMs.failed }
+    await this.#insist(() => this.#deps.journal.write({ ...write, action: 'put' })).catch((err: unknown) =>
+      this.#reportStore(err),
     )
   }
 

@@ -74,6 +74,9 @@ export const digest = (...parts: readonly (string | number)[]): string =>
 /** The journals of all calls with this id begin with this. */
 export const journalPrefixOf = (callId: string): string => `call:${digest(callId)}`
 
+/** A duplicate that has failed with another call lists that call's id here. */
+export const mergedKeyOf = (callId: string): string => `merged:${digest(callId)}`
+
 /** A call and its replacements share this. */
 export const callPrefixOf = (callId: string, callKey: string, task: string): string =>
   journalPrefixOf(callId) + digest(callKey, task)

@@ -2,10 +2,10 @@ import { rescuesHeader, returnsHeader } from '@celeriac/celery'
 import { isAppError, type CallPlace, type Instant } from '@celeriac/core'
 import { jitteredBackoffMs } from '@celeriac/runtime'
 import { notedReturns } from '../worker/delivery/redelivery.ts'
-import { noteHeader } from './call-note.ts'
+import { noteHeader, readTimes } from './call-note.ts'
 import { readKeptSuccess, startKeeping } from './kept-successes.ts'
 import { decodeOutcome } from './key-records.ts'
-import { decide, type Outcome, type Verdict } from './key-state.ts'
+import { decide, taskIdOf, type Outcome, type Run, type Verdict } from './key-state.ts'
 import type { LimitedCall } from './limited-call.ts'
 import type { RunDeps } from './limited-run.ts'
 import type { LimiterHost } from './limiter-host.ts'
@@ -58,7 +58,11 @@ export class CallIntake {
   async decide(call: LimitedCall, limit: MergeLimit, isStarting: boolean): Promise<Verdict> {
     const { records, link } = this.#deps
     const visit = call.describeVisit(isStarting)
-    const keptSuccess = visit.isResent ? await readKeptSuccess(records, limit) : null
+    const { isResent, madeAt } = readTimes(call.task.call)
+    const keptSuccess = isResent ? await readKeptSuccess(records, limit) : null
+    // A unique run answers the calls that were made before it ended, so the retries of merged calls run only once.
+    if (limit.kind === 'unique' && keptSuccess !== null && (madeAt ?? Infinity) < keptSuccess.endedAt)
+      return { kind: 'answer', outcome: keptSuccess }
     // A call that keeps crashing its worker is parked, and so fails without the end of a run.
     if (isStarting && visit.isRedelivered && limit.kind === 'debounce') await startKeeping(records, limit)
     const { state, note, verdict, closedTaskId, isPilingUp } = await records.update(limit, (before, now) =>
@@ -74,12 +78,13 @@ export class CallIntake {
   answer({ task, stored, note }: LimitedCall, { kind }: MergeLimit, outcome: Outcome): void {
     if (stored !== undefined) stored.ending = { outcome: 'answered' }
     // The call that ran gets its own outcome if its worker has died before the acknowledgement.
-    task.isMerged = task.returns === 0 || !('id' in outcome) || outcome.id !== note.id
+    const { id = '' } = outcome as Partial<Run>
+    if (task.returns === 0 || id !== note.id) task.mergedWith = taskIdOf({ id })
     task.hasPrivateOutcome = outcome.isPrivate === true
     if (outcome.isDropped === true)
       this.#host.logger.warn(
         { task: task.name, task_id: task.id },
-        'a newer debounced call has succeeded and its result is no longer kept, so this retry ends with null',
+        'another call of its key has succeeded and its result is no longer kept, so this retry ends with null',
       )
     this.#host.metrics.duplicates.inc({ task: task.name, limit: kind })
     this.#host.answer(task, decodeOutcome(outcome))

@@ -1,6 +1,7 @@
 /**
  * A failed debounced call can be retried weeks later, and must not overwrite a newer value then. So a key that has had a
  * failure gets a second record, which keeps its newest success. The key's own record is still deleted after minutes.
+ * A unique key keeps only the successes of retries.
  */
 import type { KeyRecords } from './key-records.ts'
 import { madeAtOf, type EndedRun, type KeyState, type Run } from './key-state.ts'
@@ -33,15 +34,18 @@ export async function startKeeping(records: KeyRecords, limit: MergeLimit): Prom
   }))
 }
 
-/** Writes nothing for a key without failures. */
+/** Writes nothing for a debounced key without failures. */
 export async function keepSuccess(
   records: KeyRecords,
   limit: MergeLimit,
   run: Omit<EndedRun, 'endedAt'>,
 ): Promise<void> {
-  await records.update(toKeptLimit(limit), (state, now) => ({
-    state: state.keepUntil === undefined ? state : addSuccess(state, { ...run, endedAt: now }),
-  }))
+  await records.update(toKeptLimit(limit), (state, now) => {
+    const keepUntil = limit.kind === 'unique' ? now + retriableMs : state.keepUntil
+    return {
+      state: keepUntil === undefined ? state : addSuccess({ ...state, keepUntil }, { ...run, endedAt: now }),
+    }
+  })
 }
 
 /** A replacement's end is never known here, so it counts as a success without a result. Never rejects. */

@@ -106,7 +106,7 @@ const settleMs = 1_000
 /** A retry waits this long for a later burst that is due, in case that burst was revoked. */
 const graceMs = 90_000
 
-const taskIdOf = ({ id }: Run): string => id.slice(0, id.lastIndexOf('/'))
+export const taskIdOf = ({ id }: Pick<Run, 'id'>): string => id.slice(0, id.lastIndexOf('/'))
 
 export const madeAtOf = ({ madeAt, order }: Run): number => madeAt ?? order
 

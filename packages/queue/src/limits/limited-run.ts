@@ -1,5 +1,6 @@
 import { headersSentAgain } from '@celeriac/broker'
 import { WorkerLostError, type TaskObject } from '@celeriac/celery'
+import { retryOfHeader } from '@celeriac/contracts/messages'
 import { isAppError, type LineClaim, type Instant, type JsonObject } from '@celeriac/core'
 import { backoffMs, type Logger } from '@celeriac/runtime'
 import { retryBackoff, type Patience } from '../worker/delivery/patience.ts'
@@ -200,6 +201,8 @@ export class LimitedRun implements LeaseListener {
       try {
         if (limit.kind === 'debounce' && outcome !== null)
           await (outcome.isSuccess ? keepSuccess(records, limit, outcome) : startKeeping(records, limit))
+        else if (outcome?.isSuccess === true && retryOfHeader in task.call.headers)
+          await keepSuccess(records, limit, outcome)
         return void (await records.update(limit, (state, now) => ({ state: change(state, now) })))
       } catch (err) {
         if (!isAppError(err) || !err.retryable)

@@ -16,8 +16,13 @@ export const replacesHeader = 'celeriac_replaces'
 /** A retry from the failure list or the history names the ids that the call had before. */
 export const earlierIdsHeader = 'celeriac_earlier'
 
-/** `at` is the time of the latest retry. Only a later revocation of an earlier id covers it. */
-export const earlierIdsSchema = z.object({ id: z.string(), ids: z.array(z.string()), at: z.number() })
+/** `at` is the time of the latest retry. A revocation of an earlier id covers it from the time `since`. */
+export const earlierIdsSchema = z.object({
+  id: z.string(),
+  ids: z.array(z.string()),
+  at: z.number(),
+  since: z.number(),
+})
 const mostEarlierIds = 10
 
 export interface HasHeaders {
@@ -35,9 +40,23 @@ export function madeAt({ id, headers }: HasHeaders): Instant {
   return Number.isFinite(at) ? at : Number.NEGATIVE_INFINITY
 }
 
-/** Keeps the first id, which the program has, and the latest ones. */
-export const writeEarlierIds = (id: string, ids: readonly string[], at: Instant): string =>
-  JSON.stringify({ id, ids: ids.toSpliced(1, ids.length - mostEarlierIds), at })
+export interface Resending {
+  readonly at: Instant
+  /** The user sends a revoked call again, so the revocations up to now no longer apply. */
+  readonly undoesRevocation: boolean
+}
+
+/** Gives the header of the call that takes the old one's place. It keeps the first id, which the program has, and the latest ones. */
+export function writeEarlierIds(
+  old: HasHeaders & { readonly id: string },
+  id: string,
+  { at, undoesRevocation }: Resending,
+): string {
+  const earlier = readEarlierIds(old)
+  const ids = [...(earlier?.ids ?? []), old.id]
+  const since = undoesRevocation ? at : (earlier?.since ?? Math.max(0, madeAt(old)))
+  return JSON.stringify({ id, ids: ids.toSpliced(1, ids.length - mostEarlierIds), at, since })
+}
 
 /** A header that names another id was passed on with that call's headers, and is ignored. */
 export function readEarlierIds({ id, headers }: HasHeaders): z.output<typeof earlierIdsSchema> | null {

@@ -16,13 +16,13 @@ export function findFaults(played: Play): string[] {
   ]
 }
 
-function* checkCall({ n, spec, ids }: Call, { events, ends, logs }: Play) {
+function* checkCall({ n, spec, ids }: Call, { calls, events, ends, logs }: Play) {
   const own = events.filter((each) => each.n === n)
   const all = (is: string, name?: string) => own.filter((each) => each.is === is && each.name === name)
   const [runs, end] = [all('run'), ends.get(n)]
   const kills = events.filter(({ is }) => is === 'kill').length
   const isRevoked = all('revoked').length > 0
-  if (end?.status !== 'SUCCESS' && !(isRevoked && end?.status === 'REVOKED'))
+  if (end?.status !== 'SUCCESS' && !(isRevoked && /REVOKED|FAILURE/.test(end?.status)))
     yield `every call ends: ${n} is ${end?.status ?? 'PENDING'}`
   const isMerged = spec.limit === 'unique' || spec.limit === 'debounce'
   if (end?.status === 'SUCCESS' && !isMerged && (end.result !== n || all('applied').length === 0))
@@ -38,7 +38,7 @@ function* checkCall({ n, spec, ids }: Call, { events, ends, logs }: Play) {
       yield `onFailure runs once: it ran ${length} times for ${id}`
   }
   for (const { id } of all('onFailure'))
-    if (!all('retry').some((each) => each.id === id))
+    if (!isRevoked && !all('retry').some((each) => each.id === id))
       yield `onFailure is final: ${id} is not a listed failure`
   for (const look of all('look')) {
     const { id, state, input, tags } = look
@@ -48,17 +48,24 @@ function* checkCall({ n, spec, ids }: Call, { events, ends, logs }: Play) {
       (input !== null && input.n !== n) ||
       (spec.hasTags && tags.join() !== `call:${n}`) ||
       (state === 'succeeded' && ids.at(-1) !== id) ||
-      (state === 'failed' && !all('retry').some((each) => each.id === id)) ||
+      (state === 'failed' && !isRevoked && !all('retry').some((each) => each.id === id)) ||
       (last?.is === 'work' && kills === 0 && state !== 'running')
     if (isWrong) yield `a call is found: ${n} shows as ${JSON.stringify(look)}`
   }
 
-  // A run that has begun finishes, but no other starts until the call is retried.
+  // A run that has begun finishes, but no other starts, not even a retry.
   for (const revoked of all('revoked')) {
-    const later = own.slice(own.indexOf(revoked)).find(({ is }) => is === 'run' || is === 'retry')
-    if (later?.is === 'run') yield `cancelled: ${n} ran as ${later.id} after ${ids[0]} was revoked`
+    const later = own.slice(own.indexOf(revoked)).find(({ is }) => is === 'run')
+    if (later !== undefined) yield `cancelled: ${n} ran as ${later.id} after ${ids[0]} was revoked`
   }
   if (!spec.isDurable) return
+  const isDuplicate = (other: Call) =>
+    other.spec.limit === 'unique' &&
+    events.some(({ is, id, error }) => is === 'retry' && id === other.ids[0] && /is broken/.test(error)) &&
+    !events.some(({ is, id }) => is === 'run' && id === other.ids[0])
+  if (isDuplicate(calls[n]) && all('step', 'create').length > 0) yield `once: the duplicate ${n} began again`
+  // The retries of merged calls go on from each other, so their steps belong to no single call.
+  if (calls.some((other) => other.spec === spec && other.key === calls[n].key && isDuplicate(other))) return
 
   const firstRun = own.indexOf(runs[0])
   const refusal = all('retry').find((each) => each.isRefused && firstRun >= 0 && own.indexOf(each) > firstRun)

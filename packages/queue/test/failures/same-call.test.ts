@@ -69,19 +69,40 @@ it.each([
   expect(ran).toEqual(['a', 'a', ...others])
 })
 
-it('the handle of a chain revokes the renewed steps, but an earlier revocation does not stop a retry', async () => {
+it('the handle of a chain revokes the renewed steps', async () => {
   const { app, job, broken, ran, pass, failures, startWorker } = await flowApp()
   await startWorker()
   broken.add('a')
   const handle = await app.apply(chain(job.si('a', 500), job.si('b')))
   await pass(1_000)
   broken.clear()
-  await handle.parent.revoke()
   await (await failures())[0].retry()
   await pass(200)
   await handle.revoke()
   await pass(1_000)
   expect([ran, await (await handle.followRetries()).status()]).toEqual([['a', 'a'], 'REVOKED'])
+})
+
+it.each([
+  ['the application', (app) => app.result('x').revoke(), 0],
+  ['Celery', (app) => app.control.broadcast('revoke', { task_id: 'x' }), 1],
+])('a failed call that %s cancels is not run by a later retry', async (_, cancel, listed) => {
+  const { app, job, broken, ran, pass, failures, retryAll, startWorker } = await flowApp()
+  await startWorker()
+  broken.add('a')
+  await job.applyAsync({ args: ['a'], taskId: 'x' })
+  await pass(500)
+  await retryAll()
+  await cancel(app)
+  await pass(500)
+  expect(await failures()).toHaveLength(listed)
+  await retryAll()
+  expect([ran, await failures()]).toEqual([['a', 'a'], []])
+
+  await job.applyAsync({ args: ['a'], taskId: 'x' })
+  await pass(500)
+  await retryAll()
+  expect(ran).toHaveLength(4)
 })
 
 it('keeps the time and the due time of a call whose message is withheld', async () => {

@@ -108,8 +108,13 @@ test('a message without a stamp keeps its token, and the copy of a result its ke
 })
 
 test('a retry names the earlier ids of its call', () => {
-  const headers = { celeriac_earlier: '{"id":"second","ids":["first"],"at":1700000000000}' }
-  expect(readEarlierIds({ id: 'second', headers })).toEqual({ id: 'second', ids: ['first'], at: madeAt })
+  const headers = { celeriac_earlier: '{"id":"second","ids":["first"],"at":1700000000000,"since":0}' }
+  expect(readEarlierIds({ id: 'second', headers })).toEqual({
+    id: 'second',
+    ids: ['first'],
+    at: madeAt,
+    since: 0,
+  })
   expect(readEarlierIds({ id: 'its child', headers })).toBeNull()
 })
 

@@ -6,7 +6,7 @@ import { waitedHeader } from '../../durable/journal-records.ts'
 import { readTimes, sentHeader } from '../../limits/call-note.ts'
 import { resumeHolds } from '../../limits/resumed-holds.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
-import { earlierIdsHeader, readEarlierIds, writeEarlierIds } from '../../revocation/call-time.ts'
+import { earlierIdsHeader, madeHeader, writeEarlierIds, type Resending } from '../../revocation/call-time.ts'
 import type { PlainTask } from '../../worker/plain/plain-task.ts'
 import { dueHeader, laneHeader } from '../failure-headers.ts'
 
@@ -23,7 +23,7 @@ const pick = (headers: Readonly<Record<string, unknown>>, ...names: readonly str
 
 /** Gives the headers that the record of a failure needs for its retry. None holds an argument. */
 export function describeForRetry({ call, limited, deliveries }: PlainTask): JsonObject {
-  const kept = pick(call.headers, callHeader, dueHeader, earlierIdsHeader, retryOfHeader)
+  const kept = pick(call.headers, callHeader, madeHeader, dueHeader, earlierIdsHeader, retryOfHeader)
   if (limited === null) return kept
   const { key, position } = StoredCall.of(deliveries[0])?.note ?? {}
   // A call without a time counts from its arrival.
@@ -47,16 +47,19 @@ export function findTime({ taskId, headers, sentAt, startedAt }: FailedIdentity)
 }
 
 /** Gives the headers of the retry that is sent now under this id. */
-export function identifyRetry(failed: FailedIdentity, id: string, now: Instant): JsonObject {
+export function identifyRetry(failed: FailedIdentity, id: string, resending: Resending): JsonObject {
+  const { at: now } = resending
   const { taskId, headers } = failed
   const { isDeferred } = parseIdentity(headers[callHeader], taskId)
-  const earlier = readEarlierIds({ id: taskId, headers })?.ids ?? []
+  const time = findTime(failed) ?? now
+  // Without its headers, the call may have had a chosen id, which an older revocation does not cover.
+  const old = { id: taskId, headers: callHeader in headers ? headers : { [madeHeader]: time.toFixed(4) } }
   return {
     ...pick(headers, dueHeader, takesFailureHeader),
     ...resumeHolds({ id: taskId, headers }),
     // Workers of 0.5 read this time. With the original time, they would answer a unique call's retry with its old failure.
     [sentHeader]: now.toFixed(4),
-    [callHeader]: writeIdentity({ time: findTime(failed) ?? now, isDeferred, id }),
-    [earlierIdsHeader]: writeEarlierIds(id, [...earlier, taskId], now),
+    [callHeader]: writeIdentity({ time, isDeferred, id }),
+    [earlierIdsHeader]: writeEarlierIds(old, id, resending),
   }
 }

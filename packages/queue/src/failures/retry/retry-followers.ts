@@ -11,12 +11,12 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
-import { ExactNumber, type Instant } from '@celeriac/core'
+import { ExactNumber } from '@celeriac/core'
 import { retryOfHeader } from '@celeriac/contracts/messages'
 import { derivedId } from '@celeriac/runtime'
 import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
 import { resumeHolds } from '../../limits/resumed-holds.ts'
-import { earlierIdsHeader, madeHeader, readEarlierIds, writeEarlierIds } from '../../revocation/call-time.ts'
+import { earlierIdsHeader, madeHeader, writeEarlierIds, type Resending } from '../../revocation/call-time.ts'
 
 export const noFollowers: TaskObject = { callbacks: null, errbacks: null, chain: null, chord: null }
 
@@ -74,7 +74,7 @@ export function canResume(body: TaskObject): boolean {
  * Gives every follower a new id. The old ids hold the failure in the result backend, so a worker would skip a redelivered step.
  * The ids are derived from `retryId`, so a retry that is sent twice has the same followers.
  */
-export function renewFollowers(embed: TaskObject, retryId: string, now?: Instant): TaskObject {
+export function renewFollowers(embed: TaskObject, retryId: string, resending?: Resending): TaskObject {
   const renewEach = (value: TaskValue): TaskValue => {
     if (Array.isArray(value)) return (value as readonly TaskValue[]).map(renewEach)
     return isTaskObject(value) ? renew(value) : value
@@ -98,7 +98,7 @@ export function renewFollowers(embed: TaskObject, retryId: string, now?: Instant
       renewHeaders(objectOf(headers), given['task_id']),
     )
     if (typeof signature['subtask_type'] !== 'string')
-      return { ...signature, options: addEarlierId(options, given['task_id'], now) }
+      return { ...signature, options: addEarlierId(options, given, resending) }
     const kwargs = mapMembers(objectOf(signature['kwargs']), ['tasks', 'header', 'body'], renewEach)
     return { ...signature, options, kwargs }
   }
@@ -116,15 +116,15 @@ function renewHeaders(headers: TaskObject, oldId: TaskValue | undefined): TaskOb
 }
 
 /** The handle of a chain has the old ids, and must still be able to revoke its steps. */
-function addEarlierId(
-  options: TaskObject,
-  oldId: TaskValue | undefined,
-  now: Instant | undefined,
-): TaskObject {
-  if (typeof oldId !== 'string' || now === undefined) return options
+function addEarlierId(options: TaskObject, old: TaskObject, resending: Resending | undefined): TaskObject {
+  const oldId = old['task_id']
+  if (typeof oldId !== 'string' || resending === undefined) return options
   const headers = objectOf(options['headers'])
-  const ids = [...(readEarlierIds({ id: oldId, headers })?.ids ?? []), oldId]
-  const text = writeEarlierIds(options['task_id'] as string, ids, now)
+  const text = writeEarlierIds(
+    { id: oldId, headers: objectOf(old['headers']) },
+    options['task_id'] as string,
+    resending,
+  )
   return { ...options, headers: { ...headers, [earlierIdsHeader]: text } }
 }
 

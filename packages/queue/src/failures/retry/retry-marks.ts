@@ -57,21 +57,29 @@ const mostFollowedIds = 1_000
 const followMs = 2_000
 
 /**
- * Adds the retries to the ids of a revocation, so that they end at once, and on every kind of worker. It gives up rather
- * than hold up the revocation, because a worker also knows a retry by its earlier ids.
+ * Prepares a revocation: takes these calls off the failure list, and adds the ids of their retries, so that those end at once
+ * and on every kind of worker. It gives up rather than hold up the revocation, because a worker also knows a retry by its
+ * earlier ids.
  */
-export async function addRetries(
+export async function cancelFailures(
   journal: AppJournal,
   ids: readonly string[],
   clock: Clock,
 ): Promise<readonly string[]> {
   if (!journal.isAvailable || ids.length > mostFollowedIds) return ids
-  const retries = await within(
-    followMs,
-    listAllRetries(journal, ids).catch(() => []),
-    clock,
+  const cancel = async (): Promise<readonly string[]> => {
+    const [all, store] = [[...ids, ...(await listAllRetries(journal, ids))], await journal.open()]
+    const listed = await Promise.all(all.map((callId) => store.listFailures({ callId, limit: 50 })))
+    await Promise.all(listed.flat().map(({ key }) => store.removeFailure(key)))
+    return all
+  }
+  return (
+    (await within(
+      followMs,
+      cancel().catch(() => ids),
+      clock,
+    )) ?? ids
   )
-  return [...ids, ...(retries ?? [])]
 }
 
 /**

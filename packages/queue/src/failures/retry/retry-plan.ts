@@ -18,6 +18,7 @@ import type { RetryTaskCallBody } from '@celeriac/contracts'
 import { retryOfHeader, type HistoryMessage } from '@celeriac/contracts/messages'
 import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
 import { derivedId } from '@celeriac/runtime'
+import type { Resending } from '../../revocation/call-time.ts'
 import { answersStep } from '../answers-step.ts'
 import { causesHeader, journalHeader, laneHeader, resumesHeader, callKeyHeader } from '../failure-headers.ts'
 import { isPresumed, unfinishedStates } from './call-states.ts'
@@ -51,7 +52,7 @@ export interface RetryPlan {
   readonly queue: string
   /** An effect of the retry that the user did not ask for. */
   readonly warning: string | null
-  /** The same id gives the same call. Revocations after `now` cover it. */
+  /** The same id gives the same call. `now` is the time of the retry. */
   readonly toMessage: (retryId: string, now?: number, replyTo?: string | null) => OutgoingMessage
 }
 
@@ -61,7 +62,7 @@ interface Content {
   readonly priority?: number
   readonly warning?: string
   readonly isChordMember?: boolean
-  readonly encode: (retryId: string, now?: number) => EncodedBody
+  readonly encode: (retryId: string, resending?: Resending) => EncodedBody
 }
 
 const hiddenArguments = { argsrepr: '(...)', kwargsrepr: '{...}' }
@@ -121,6 +122,7 @@ export function planRetry(
   const callKey = typeof stored === 'string' ? call.callKey : stored.headers[callKeyHeader]
 
   const toMessage = (id: string, now?: number, replyTo: string | null = null): OutgoingMessage => {
+    const resending = now === undefined ? now : { at: now, undoesRevocation: call.state === 'revoked' }
     const rootId = call.rootId === null || call.rootId === taskId ? id : call.rootId
     const fresh = {
       ...newCall(id, name, [], {}),
@@ -131,13 +133,13 @@ export function planRetry(
       // A worker that does not know the mark on the body must not count the member in its old group again.
       group: content.isChordMember === true ? derivedId('group', id) : null,
     }
-    const message = writeTask(fresh, { exchange: '', routingKey: queue }, content.encode(id, now))
+    const message = writeTask(fresh, { exchange: '', routingKey: queue }, content.encode(id, resending))
     Object.assign(
       message.headers,
       content.headers,
       defined({ [retryOfHeader]: taskId, [resumesHeader]: callKey }),
     )
-    if (now !== undefined) Object.assign(message.headers, identifyRetry(toIdentity(call, stored), id, now))
+    if (resending) Object.assign(message.headers, identifyRetry(toIdentity(call, stored), id, resending))
     if (signer !== null) message.headers[signatureHeader] = signer.sign(message)
     return { ...message, maxBytes: maxTaskBytes }
   }
@@ -217,8 +219,8 @@ function reuse(
   if (!hasFollowers(body.embed) && !hasNewArguments(options)) return unchanged
 
   const given = hasNewArguments(options) ? readArguments(options, body.serializer) : null
-  const embedFor = (retryId: string, now?: number): TaskObject =>
-    options.detach ? noFollowers : renewFollowers(embed, retryId, now)
+  const embedFor = (retryId: string, resending?: Resending): TaskObject =>
+    options.detach ? noFollowers : renewFollowers(embed, retryId, resending)
   return {
     ...unchanged,
     headers: { ...(without(headers, 'compression') as JsonObject), ...given?.reprs },
@@ -226,7 +228,8 @@ function reuse(
     ...(body.serializer !== 'json' && {
       warning: `its ${body.serializer} body is written again, so a key that is a number becomes text`,
     }),
-    encode: (retryId, now) => encodeBody({ ...body, ...given?.values, embed: embedFor(retryId, now) }),
+    encode: (retryId, resending) =>
+      encodeBody({ ...body, ...given?.values, embed: embedFor(retryId, resending) }),
   }
 }
 

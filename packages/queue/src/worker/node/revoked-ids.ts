@@ -116,11 +116,11 @@ export class RevokedIds {
       const known = this.#find(id)
       if (known?.isReplaced === false && time <= known.at) return known
     }
-    for (const { ids, at } of listEarlierIds(message))
+    for (const { ids, since } of listEarlierIds(message))
       for (const id of ids) {
         const known = this.#find(id)
         // A call that takes the earlier id stores no result under the retry's id, so the retry stores its own end.
-        if (known !== undefined && at <= known.at) return { ...known, isReplaced: false }
+        if (known !== undefined && since <= known.at) return { ...known, isReplaced: false }
       }
     return undefined
   }

@@ -33,8 +33,8 @@ export class PlainTask extends ReceivedTask {
   limited: TaskLimitState | null = null
   /** The value of `leftHeader`, if this worker leaves the durable call to a worker with other code. */
   left: string | null = null
-  /** It has not run, and gets the outcome of the unique or debounced call that has. */
-  isMerged = false
+  /** The id of the call whose outcome this unique or debounced call has got instead of running. */
+  mergedWith: string | null = null
   /** Its durable handler has not started, so its failure is no answer for its duplicates. */
   isRefused = false
   /** Its outcome comes from another run, and may repeat secrets that its own arguments do not hold. */

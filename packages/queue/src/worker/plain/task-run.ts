@@ -189,8 +189,8 @@ export class TaskRun implements JobHost {
   }
 
   async #runHook({ outcome, failure }: Omit<Settlement, 'steps'>, end?: TaskEnd): Promise<void> {
-    const { call, queue, isMerged } = this.#received
-    if (!failure || isMerged || (outcome !== 'failed' && outcome !== 'rejected')) return
+    const { call, queue, mergedWith } = this.#received
+    if (!failure || mergedWith !== null || (outcome !== 'failed' && outcome !== 'rejected')) return
     const fields = end?.kind === 'failed' ? end.fields : undefined
     await runFailureHook({ call, queue, failure, fields, isSensitive: this.#isSensitive }, this.#deps)
   }
