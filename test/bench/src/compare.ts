@@ -2,7 +2,7 @@
  * Compares this checkout's speed with that of another built one:
  * `npm run bench compare -- --checkout PATH`. It prints one JSON line per figure.
  *
- *   --only wide,…   of wide, chain, large_dag, tasks, rpc, redis, predict
+ *   --only wide,…   of wide, chain, large_dag, tasks, on_redis, steps, rpc, redis, predict
  *   --starts 4      how often the processes of each subject are started anew
  *
  * Both sides stay up and take short turns, so a machine whose speed drifts slows

@@ -10,7 +10,10 @@ import { layeredDocument } from '../layered-document.ts'
 import type * as Predict from '../predict/celeriac.ts'
 import { loadFor, timeCalls, type HttpTarget } from '../predict/http-load.ts'
 import { sampleData } from '../predict/sample-data.ts'
+import type * as Durable from '../tasks/durable-rig.ts'
+import { timeCalls as timeSteps } from '../tasks/durable.ts'
 import type * as Latency from '../tasks/latency.ts'
+import type * as OnRedis from '../tasks/on-redis.ts'
 import { median } from '../tasks/report.ts'
 import type { Commands } from '../tasks/subjects.ts'
 import type * as Throughput from '../tasks/throughput.ts'
@@ -114,6 +117,30 @@ async function tasks(setting: Setting): Promise<Turn> {
   }
 }
 
+async function onRedis(setting: Setting): Promise<Turn> {
+  const { measureOnRedis } = (await import(programOf(setting, 'tasks/on-redis'))) as typeof OnRedis
+  return async () => {
+    const { drain, flow } = await measureOnRedis('celeriac', { ...setting, commands: setting, tasks: 40_000 })
+    return { drain: 1_000 / drain, flow: 1_000 / flow }
+  }
+}
+
+async function steps(setting: Setting): Promise<Turn> {
+  const { withDurableRig } = (await import(programOf(setting, 'tasks/durable-rig'))) as typeof Durable
+  const rig = await new Promise<Durable.DurableRig>((lend, fail) => {
+    const hold = (lent: Durable.DurableRig): Promise<void> =>
+      new Promise((release) => {
+        setting.defer(() => (release(), closed))
+        lend(lent)
+      })
+    const closed: Promise<void> = withDurableRig({ ...setting, commands: setting }, hold).catch(fail)
+  })
+  return warmed(
+    async () => ({ in_a_row: await timeSteps(rig, 1, 900), at_once: await timeSteps(rig, 100, 10) }),
+    5,
+  )
+}
+
 async function roundTrips(setting: Setting, backend: Latency.BackendName): Promise<Turn> {
   const { startRoundTrips } = (await import(programOf(setting, 'tasks/latency'))) as typeof Latency
   const trips = await startRoundTrips('celeriac', backend, { commands: setting, ...setting })
@@ -146,6 +173,8 @@ export const subjects: Readonly<Record<string, Subject>> = {
   chain: { turns: 30, prepare: chain },
   large_dag: { turns: 6, prepare: largeDag },
   tasks: { turns: 2, prepare: tasks },
+  on_redis: { turns: 3, prepare: onRedis },
+  steps: { turns: 12, prepare: steps },
   rpc: { turns: 20, prepare: (setting) => roundTrips(setting, 'rpc') },
   redis: { turns: 20, prepare: (setting) => roundTrips(setting, 'redis') },
   predict: { turns: 24, prepare: predict },
