@@ -6,9 +6,11 @@
 import { crashesHeader } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
+import { isSharedBackend } from '../../result/revocation-records.ts'
 import { notedReturns, offerCopy } from '../delivery/redelivery.ts'
+import type { TaskApp } from './app/task-app.ts'
 import type { PlainTask } from './plain-task.ts'
-import { suspiciousReturns } from './quarantine.ts'
+import { markerName, countedCopyOf, markInBackend, suspiciousReturns } from './quarantine.ts'
 import type { StepDeps } from './settling/step-runner.ts'
 import type { HeldTasks } from './waiting/held-tasks.ts'
 
@@ -23,6 +25,10 @@ export const isSuspect = (delivery: Delivery): boolean =>
 /** Quorum queues and the limit store count their own redeliveries. */
 export const isClassic = (delivery: Delivery): boolean =>
   delivery.deliveryCount === 0 && StoredCall.of(delivery) === undefined
+
+/** Counting moves a call to the end of its queue. With a shared backend, that begins only if a redelivered call starts twice. */
+export const countsAtStart = (delivery: Delivery, { backend }: TaskApp): boolean =>
+  isSharedBackend(backend) && notedReturns(delivery, crashesHeader) === 0
 
 export class CrashCounter {
   readonly #held: HeldTasks
@@ -52,11 +58,25 @@ export class CrashCounter {
     if (await offerCopy(delivery, this.#deps.publisher)) task.acknowledge('ack')
   }
 
-  /** Gives null if the task may start at once. */
-  awaitTurn(task: PlainTask, lacksSlot: () => boolean): Promise<void> | null {
+  /** Gives null if the task may start at once, and resolves with false if a counted copy has taken its place. */
+  admit(task: PlainTask, lacksSlot: () => boolean): Promise<boolean> | null {
+    const [[delivery], { app, logger, publisher }] = [task.deliveries, this.#deps]
+    const awaitTurn = (): Promise<boolean> | null =>
+      this.#awaitTurn(task, lacksSlot)?.then(() => true) ?? null
+    if (!delivery.redelivered || !isClassic(delivery) || !countsAtStart(delivery, app)) return awaitTurn()
+    return markInBackend(`returned.${markerName(task.call)}`, app.backend, logger).then(
+      async (wasStarted) => {
+        if (!wasStarted || !(await publisher.offer(countedCopyOf(delivery)))) return awaitTurn() ?? true
+        task.acknowledge('ack')
+        return false
+      },
+    )
+  }
+
+  #awaitTurn(task: PlainTask, lacksSlot: () => boolean): Promise<void> | null {
     if (this.#alone === null && !isSuspect(task.deliveries[0])) return null
     if (this.#alone === null) return this.#clear(task, lacksSlot)
-    return this.#alone.then(async () => this.awaitTurn(task, lacksSlot) ?? undefined)
+    return this.#alone.then(async () => this.#awaitTurn(task, lacksSlot) ?? undefined)
   }
 
   /** The first pause also lets the acknowledgements of other suspects reach the broker. */

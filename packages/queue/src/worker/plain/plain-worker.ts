@@ -118,7 +118,10 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       queues: () => this.queues,
       isStopping: () => this.isStopping,
       isTaking: (queue) => this.isServing(queue),
-      receive: (delivery) => this.#receiveFromLimiter(delivery),
+      receive: (delivery) => {
+        const parked = this.#returned.parkIfSpent(delivery)
+        return parked === null ? this.receive(delivery) : this.track(parked)
+      },
       returnSlots: (queue, count) => this.returnSlots(queue, count),
       pump: () => this.pump(),
       start: (received) => {
@@ -235,11 +238,6 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     )
   }
 
-  #receiveFromLimiter(delivery: Delivery): void {
-    const parked = this.#returned.parkIfSpent(delivery)
-    return parked === null ? this.receive(delivery) : this.track(parked)
-  }
-
   #onRepeated(delivery: Delivery, { task, id }: TaskCall): void {
     this.options.metrics.duplicates.inc()
     if (!delivery.redelivered)
@@ -287,8 +285,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   #start(received: PlainTask, hasTurn = false): void | Promise<void> {
-    const turn = hasTurn ? null : this.#crashes?.awaitTurn(received, () => this.isOverbooked(received.queue))
-    if (turn) return turn.then(() => this.#startUnlessRevoked(received, true))
+    const turn = hasTurn ? null : this.#crashes?.admit(received, () => this.isOverbooked(received.queue))
+    if (turn)
+      return turn.then((isHere) => (isHere ? this.#startUnlessRevoked(received, true) : this.#drop(received)))
     if (received.returns === 0 && received.call.headers[resentHeader] !== true)
       return this.#run(received, this.#pools.find(received.task))
     return received.task.options.deduplicate === false
@@ -371,6 +370,10 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     if (acknowledgement === null) return this.#runAgain(received)
     received.acknowledge(acknowledgement)
     if (acknowledgement === 'ack') this.options.metrics.duplicates.inc()
+    this.#drop(received)
+  }
+
+  #drop(received: PlainTask): void {
     this.free(received)
     this.held.release(received)
   }

@@ -12,7 +12,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parkMalformed } from '@celeriac/broker'
 import { crashesHeader, rescuesHeader, returnsHeader, wordsOf, type TaskCall } from '@celeriac/celery'
-import { AppError, type Delivery, type QueueSpec } from '@celeriac/core'
+import { AppError, type Delivery, type QueueSpec, type OutgoingMessage } from '@celeriac/core'
 import { isSharedBackend } from '../../result/revocation-records.ts'
 import { copyOf, notedReturns, returnsOf } from '../delivery/redelivery.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
@@ -38,17 +38,21 @@ const mostChildren = 4
 
 export const markerName = (call: TaskCall): string => createHash('sha256').update(keyOf(call)).digest('hex')
 
-/** Replaces the message with a copy, whose count starts at zero. Resolves with false if the broker did not take it. */
+/** The broker's count starts at zero in the copy, whose headers count this return. */
+export function countedCopyOf(delivery: Delivery): OutgoingMessage {
+  const counted = delivery.deliveryCount > 0 ? rescuesHeader : crashesHeader
+  return copyOf(delivery, {
+    [returnsHeader]: returnsOf(delivery, returnsHeader),
+    [counted]: notedReturns(delivery, counted) + 1,
+  })
+}
+
+/** Resolves with false if the broker did not take the copy. */
 export async function replaceWithCopy(
   delivery: Delivery,
   publisher: WorkerNode['publisher'],
 ): Promise<boolean> {
-  const counted = delivery.deliveryCount > 0 ? rescuesHeader : crashesHeader
-  const copy = copyOf(delivery, {
-    [returnsHeader]: returnsOf(delivery, returnsHeader),
-    [counted]: notedReturns(delivery, counted) + 1,
-  })
-  if ((await publisher.send(copy)) !== 'confirmed') return false
+  if ((await publisher.send(countedCopyOf(delivery))) !== 'confirmed') return false
   delivery.ack()
   return true
 }

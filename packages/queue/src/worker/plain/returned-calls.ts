@@ -2,16 +2,9 @@ import { parkMalformed } from '@celeriac/broker'
 import { crashesHeader, type TaskCall } from '@celeriac/celery'
 import { AppError, type Delivery } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
-import { isSharedBackend } from '../../result/revocation-records.ts'
 import { notedReturns } from '../delivery/redelivery.ts'
-import { isClassic, type CrashCounter } from './crash-counter.ts'
-import {
-  defaultDeliveryLimit,
-  markerName,
-  markInBackend,
-  replaceWithCopy,
-  type Quarantine,
-} from './quarantine.ts'
+import { countsAtStart, isClassic, type CrashCounter } from './crash-counter.ts'
+import { defaultDeliveryLimit, replaceWithCopy, type Quarantine } from './quarantine.ts'
 import { failParked } from './settling/parked-calls.ts'
 import type { TaskRunDeps } from './task-run.ts'
 
@@ -32,8 +25,8 @@ export class ReturnedCalls {
   /** Gives null for a delivery that the worker takes as it is. The promise tells whether the delivery is settled. */
   screen(delivery: Delivery, call: TaskCall): Promise<boolean> | null {
     if (this.#crashes !== undefined)
-      return delivery.redelivered && isClassic(delivery)
-        ? this.#count(delivery, call)
+      return delivery.redelivered && isClassic(delivery) && !countsAtStart(delivery, this.#deps.app)
+        ? this.#count(delivery)
         : this.#crashes.turnAway(delivery)
     // A stored call was checked when it came from the broker.
     const isReturned = delivery.redelivered && StoredCall.of(delivery)?.claim.returns !== 0
@@ -50,14 +43,9 @@ export class ReturnedCalls {
     return isSpent ? this.#park(delivery) : null
   }
 
-  /** Counting moves a call to the end of its queue, so the first return only leaves a marker in a shared backend. */
-  async #count(delivery: Delivery, call: TaskCall): Promise<boolean> {
-    const { app, logger, publisher } = this.#deps
-    const crashes = notedReturns(delivery, crashesHeader)
-    if (crashes + 1 >= mostCrashes) return this.#park(delivery).then(() => true)
-    if (isSharedBackend(app.backend) && crashes === 0)
-      if (!(await markInBackend(`returned.${markerName(call)}`, app.backend, logger))) return false
-    return replaceWithCopy(delivery, publisher)
+  async #count(delivery: Delivery): Promise<boolean> {
+    if (notedReturns(delivery, crashesHeader) + 1 >= mostCrashes) return this.#park(delivery).then(() => true)
+    return replaceWithCopy(delivery, this.#deps.publisher)
   }
 
   async #park(delivery: Delivery): Promise<void> {

@@ -6,6 +6,7 @@ import type { Room } from '../../delivery/paced-consumer.ts'
 import { PrefetchRenewal } from '../../delivery/prefetch-renewal.ts'
 import { SlotConsumer } from '../../delivery/slot-consumer.ts'
 import type { WorkerNode } from '../../node/worker-node.ts'
+import { countsAtStart } from '../crash-counter.ts'
 import type { PlainTask } from '../plain-task.ts'
 import type { PlainTasksOptions } from '../plain-tasks-options.ts'
 
@@ -34,10 +35,10 @@ export abstract class QueueSlots<
         ),
       ...this.listUnread(queue),
     ],
-    mindsRedelivery: ({ headers, redelivered }) => {
+    mindsRedelivery: (delivery) => {
       const { app, quarantine, countsCrashes } = this.options
-      const name = headers?.['task']
-      if (countsCrashes === true && (redelivered || !isSharedBackend(app.backend))) return true
+      const name = delivery.headers?.['task']
+      if (countsCrashes === true && !countsAtStart(delivery, app)) return true
       if (typeof name !== 'string' || (quarantine !== undefined && !isSharedBackend(app.backend))) return true
       return app.tasks.find(name)?.options.rejectOnWorkerLost === true
     },
