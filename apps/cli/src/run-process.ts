@@ -21,7 +21,7 @@ function processInterrupt(): Interrupt {
 export async function runProcess(build?: BuildProgram): Promise<number> {
   const context = { io: processIo(processEnv()), interrupt: processInterrupt() }
   const code = await runCommandLine(process.argv.slice(2), context, build)
-  const mayHaveImported = process.argv[2] === 'task' || process.argv[2] === 'queue'
+  const mayHaveImported = ['task', 'queue', 'schedules'].includes(process.argv[2] ?? '')
   // A task module may have left timers or connections, which would keep the process alive.
   if (code === exitCodes.config.code || mayHaveImported)
     setTimeout(() => process.stdout.write('', () => process.exit(code)), 1_000).unref()

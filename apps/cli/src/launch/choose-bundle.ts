@@ -19,6 +19,8 @@ const heapOptions = /space[-_]size/
 /** A user's modules import `celeriac`, and must get the same classes and state as the worker that runs them. */
 const userModuleFlags = /^--(import|executor|config)(=|$)/
 const userModuleVariables = /^CELERIAC_(IMPORT|EXECUTOR_MODULES|CONFIG)(_FILE)?$/
+/** These client commands take `--import`, and a bundle cannot import a module. */
+const importingClients = ['task', 'schedules']
 
 /** A bundle loads PGlite's CommonJS build, which puts its own path into a URL without escaping it. */
 const urlSyntax = /[#%?]/
@@ -35,9 +37,9 @@ export function chooseBundle(
   const mayLoadUserModules =
     args.some((arg) => userModuleFlags.test(arg)) ||
     Object.keys(env).some((name) => userModuleVariables.test(name))
-  if (!isClient && mayLoadUserModules) return { bundle: 'exported' }
-  if (moduleOptions.test(options)) return null
   const [command = ''] = args
+  if (mayLoadUserModules && (!isClient || importingClients.includes(command))) return { bundle: 'exported' }
+  if (moduleOptions.test(options)) return null
   const isHelp = command.startsWith('-') || args.some((arg) => ['--help', '--help-all', '-h'].includes(arg))
   if (isClient) return { bundle: 'client', cache: isHelp ? 'help' : command }
   if (urlSyntax.test(installedIn)) return null

@@ -7,12 +7,12 @@ import {
   Celeriac,
   describeDurableCall,
   emitEvent,
-  importTaskApp,
   type DurableCallDescription,
   type TaskValue,
 } from '@celeriac/tasks'
 import { chosenBrokerUrl, requireBrokerUrl, type callConfigSchema } from '../broker-config.ts'
 import { CliFault, usageFault } from '../cli-fault.ts'
+import { importApp } from './import-app.ts'
 
 type Settings = LoadedConfig<typeof callConfigSchema> & {
   readonly config: { readonly import: readonly string[] }
@@ -68,7 +68,7 @@ async function loadApp(settings: Settings): Promise<Celeriac> {
     throw usageFault(
       'the application of --import or CELERIAC_IMPORT has its own URLs; give either it or the URLs',
     )
-  if (modules.length > 0) return (await importTaskApp(modules)).exported as Celeriac
+  if (modules.length > 0) return (await importApp(modules)).exported as Celeriac
   const broker = chosenBrokerUrl(settings) ?? amqpUrl
   if (broker === null)
     throw usageFault('name your application with --import ./tasks.mjs, or its broker with --broker-url')

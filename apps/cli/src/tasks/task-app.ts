@@ -1,8 +1,9 @@
-import { Celeriac, importTaskApp, type CeleriacOptions } from '@celeriac/tasks'
+import { Celeriac, type CeleriacOptions } from '@celeriac/tasks'
 import { chosenBrokerUrl, requireBrokerUrl, taskClientConfigSchema } from '../broker-config.ts'
 import { usageFault } from '../cli-fault.ts'
 import { readSettings } from '../config.ts'
 import { journalConfigSchema } from './call-source.ts'
+import { importApp } from './import-app.ts'
 
 export const storeConfigSchema = {
   ...taskClientConfigSchema,
@@ -43,7 +44,7 @@ export async function withStoreApp<Result>(
   }
   if ([origins.brokerUrl, origins.amqpUrl, origins.resultBackend].includes('flag'))
     throw usageFault('the application of --import has its own URLs; give either it or the URLs')
-  const app = (await importTaskApp(config.import)).exported as Celeriac
+  const app = (await importApp(config.import)).exported as Celeriac
   try {
     return await work(app)
   } finally {

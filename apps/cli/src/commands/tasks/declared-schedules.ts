@@ -19,9 +19,16 @@ export const declaredTable = (declared: readonly DeclaredScheduleView[], io: Io)
     io,
   )
 
-export async function printDeclared(module: string, flags: RemoteFlags, { io }: Cli): Promise<void> {
-  const { loadTaskApp } = await import('@celeriac/tasks')
-  const { tasks } = await loadTaskApp([module])
+export async function printDeclared(modules: string, flags: RemoteFlags, { io }: Cli): Promise<void> {
+  const { importApp } = await import('../../tasks/import-app.ts')
+  const { tasks } = (
+    await importApp(
+      modules
+        .split(',')
+        .map((name) => name.trim())
+        .filter(Boolean),
+    )
+  ).app
   const declared = tasks.names().flatMap((task) => {
     const schedule = tasks.find(task)?.options.schedule
     if (schedule === undefined) return []
