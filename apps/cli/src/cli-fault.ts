@@ -121,7 +121,10 @@ const hints: Readonly<Partial<Record<ErrorCode, string>>> = {
 
 function faultOfAppError(error: AppError): CliFault {
   const { problems, next, ...details } = error.details
-  const hint = hints[error.code] ?? (typeof next === 'string' ? `next: ${next}` : undefined)
+  const hint =
+    details['reason'] === 'EADDRINUSE'
+      ? 'another process has this port; choose another with --http-port, or any free one with --http-port 0'
+      : (hints[error.code] ?? (typeof next === 'string' ? `next: ${next}` : undefined))
   return new CliFault(exitReasonOf(error.code), error.message, {
     code: error.code,
     problems: Array.isArray(problems) ? problems.map(problemOf) : [],

@@ -223,6 +223,7 @@ export const journalCallSchema = z.object({
   state: z.string(),
   retried_as: z.string().nullable().describe('The id of its retry.'),
   is_certain: z.boolean().describe('False if `state` is only the last one recorded.'),
+  waits_for_limit: z.boolean().describe('A limit of its task holds it. `steps` has the other waits.'),
   tags: z.array(z.string()),
   input: z.unknown().describe('The arguments, masked. Null if they are private or not kept.'),
   failure: taskCallSchema.nullable().describe('Null unless the call is in the list of failures.'),

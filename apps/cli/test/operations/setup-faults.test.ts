@@ -1,7 +1,10 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { AppError } from '@celeriac/core'
+import { startHttpServer } from '@celeriac/runtime'
 import { toFault } from '../../src/cli-fault.ts'
-import { runCli, stubServer } from '../cli-harness.ts'
+import { taskAloneCommand } from '../../src/commands/tasks/task-alone.ts'
+import { assemble, runCommandLine } from '../../src/program.ts'
+import { recordedIo, runCli, stubServer } from '../cli-harness.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
 
@@ -35,6 +38,26 @@ test.each([
 ])('the problem %j keeps its text and place', (problem, expected) => {
   const error = new AppError('CONFIG_INVALID', 'invalid', { details: { problems: [problem] } })
   expect(toFault(error).problems).toMatchObject([expected])
+})
+
+test('a port that is taken names its flag, as the help of a worker does', async () => {
+  const listen = (port: number) => startHttpServer(() => {}, { host: '127.0.0.1', port })
+  const first = await listen(0)
+  onTestFinished(() => first.stop())
+  expect(await listen(first.port).catch(toFault)).toMatchObject({
+    hint: expect.stringContaining('--http-port'),
+  })
+  expect((await runCli('worker', '--help')).out).toContain('--http-port')
+})
+
+test('the tasks-only package says how to revoke a call', async () => {
+  const io = recordedIo()
+  const interrupt = { signal: () => new AbortController().signal, isInterrupted: () => false }
+  const args = ['task', 'revoke', 'id', '--import', './tasks.mjs']
+  expect(
+    await runCommandLine(args, { io, interrupt }, async (cli) => assemble(cli, [taskAloneCommand])),
+  ).toBe(2)
+  expect(io.errLines.join()).toContain('celeriac queue remove QUEUE ID')
 })
 
 async function runWith(checks: object, ...args: string[]): Promise<string> {

@@ -99,6 +99,15 @@ test('a durable call is shown, gets its event, and goes on after its last step w
   expect(await show()).toContain(`retried as ${retryId}`)
 })
 
+test('a call that a limit holds says so', async () => {
+  const { app, run } = await setUp('Redis')
+  const task = app.task('rare', z.tuple([]), () => 1, { rate: { limit: '1/h' } })
+  await app.worker()
+  await (await task.delay()).get({ timeout: 20 })
+  const { id } = await task.delay()
+  await expect.poll(async () => (await run('show', id)).out, patience).toMatch(/waiting\nwaits for: a limit/)
+})
+
 test('callers that declare no tasks count a sleeping call without a worker', async () => {
   const { app, broker, runLine } = await setUp('Redis')
   const nap = app.task('nap', z.tuple([]), (_, context) => context.waitFor('bell'), { durable: true })

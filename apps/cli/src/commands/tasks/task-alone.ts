@@ -1,4 +1,5 @@
 import type { AddCommands, RemoteFlags } from '../../cli.ts'
+import { usageFault } from '../../cli-fault.ts'
 import { defineCommand, exampleId } from '../../define-command.ts'
 import { defineCallCommand, type TaskCli } from '../../tasks/call-source.ts'
 import { taskRetryCommand } from './task-changes.ts'
@@ -17,4 +18,11 @@ export const taskAloneCommand: AddCommands = (program, given) => {
     .examples(`celeriac task show ${exampleId} --import ./tasks.mjs`)
     .argument('<id>', 'id of the call')
     .action((id: string, flags: RemoteFlags) => showFromJournal(id, flags, cli))
+  task
+    .command('revoke [ids...]', { hidden: true })
+    .helpOption(false)
+    .allowUnknownOption()
+    .action(() => {
+      throw usageFault('task revoke needs a scheduler; without one, use celeriac queue remove QUEUE ID')
+    })
 }

@@ -52,6 +52,7 @@ export const showFromJournal = (id: string, flags: RemoteFlags, { io }: Cli): Pr
       name: durable?.task ?? failure?.name ?? found?.task ?? null,
       state: durable?.state ?? failure?.state ?? found?.state ?? 'failed',
       is_certain: isKept || found?.isCertain === true,
+      waits_for_limit: found?.waitsFor.some(({ kind }) => kind === 'limit') === true,
       tags: [...(found?.tags ?? [])],
       input: plainJson(found?.input),
       retried_as: retryId ?? null,
@@ -68,10 +69,12 @@ export const showFromJournal = (id: string, flags: RemoteFlags, { io }: Cli): Pr
     ])
   })
 
-function describeFound({ name, state, is_certain: isCertain, tags, input }: ShownCall): string[] {
+function describeFound(call: ShownCall): string[] {
+  const { name, state, is_certain: isCertain, tags, input } = call
   const head = `${name ?? '?'}: ${state}${isCertain ? '' : ' (as last recorded)'}`
   return [
     head,
+    call.waits_for_limit ? 'waits for: a limit of its task, such as concurrency or rate' : '',
     input === null ? '' : `arguments: ${JSON.stringify(input)}`,
     tags.length === 0 ? '' : `tags: ${tags.join(', ')}`,
   ].filter(Boolean)

@@ -31,6 +31,7 @@ export const workerCommand: AddCommands = (program, cli) => {
       '--concurrency',
       '--pool',
       '--watch',
+      '--http-port',
       '--log-level',
     )
     .examples('celeriac worker --import ./tasks.mjs', 'celeriac worker -c 8 -Q local')
