@@ -14,7 +14,9 @@ export class TaskError extends Error {
   /** Python makes the exception with these arguments. */
   readonly args: readonly TaskValue[]
   /** The traceback comes from the worker that ran the task, if it sent one. */
-  readonly traceback: string | null
+  readonly traceback: string | null;
+  /** The error of a durable step also has the plain fields of the original, such as `code` and `status`. */
+  readonly [field: string]: unknown
 
   constructor(args: readonly TaskValue[] = [], details: TaskErrorDetails = {}) {
     super(details.message ?? textOf(args), details.cause === undefined ? undefined : { cause: details.cause })

@@ -31,28 +31,53 @@ type Unstorable =
   | RegExp
   | ReadonlyMap<unknown, unknown>
   | ReadonlySet<unknown>
+  | { arrayBuffer(): Promise<ArrayBuffer> } // a Response, a Request or a Blob
   | { readonly [Symbol.toStringTag]: string }
 
+/** Plain data can have a name and a message too, but only an `Error` has all its fields and an optional stack. */
+type IsError<Value> = [Value, keyof Error, object] extends [
+  Error,
+  keyof Value,
+  Pick<Value, 'stack' & keyof Value>,
+]
+  ? true
+  : false
+
 /** A value as the journal gives it back: the result of its `toJSON`, or its fields without its methods. */
-export type Stored<Value> = unknown extends Value
+export type Stored<Value> = Carried<Value, 'journal'>
+
+/** A child's result comes in a message, which does not say that a number was a bigint or that bytes were a Buffer. */
+type Received<Value> = Carried<Value, 'message'>
+
+type InMessage<Value> = Value extends bigint
+  ? number | bigint
+  : Value extends Uint8Array
+    ? ReturnType<Uint8Array['slice']>
+    : Value
+
+type Carried<Value, Via> = unknown extends Value
   ? Value
   : Value extends Exact
-    ? Value
+    ? Via extends 'message'
+      ? InMessage<Value>
+      : Value
     : Value extends { toJSON(): infer Json }
-      ? Stored<Json>
+      ? Carried<Json, Via>
       : Value extends Unstorable
         ? unknown
         : Value extends readonly unknown[]
-          ? StoredList<Value>
-          : {
-              [
-                Key in keyof Value as Key extends symbol
-                  ? never
-                  : IsMethod<Value[Key]> extends true
+          ? CarriedList<Value, Via>
+          : IsError<Value> extends true
+            ? unknown
+            : {
+                [
+                  Key in keyof Value as Key extends symbol
                     ? never
-                    : Key
-              ]: Stored<Value[Key]>
-            }
+                    : IsMethod<Value[Key]> extends true
+                      ? never
+                      : Key
+                ]: Carried<Value[Key], Via>
+              }
 
 type IsMethod<Value> = unknown extends Value
   ? false
@@ -63,9 +88,9 @@ type IsMethod<Value> = unknown extends Value
       : false
 
 /** An array type is resolved lazily and a mapped one is not, which matters for recursive types. */
-type StoredList<List extends readonly unknown[]> = List[number][] extends List
-  ? Stored<List[number]>[]
-  : { [Index in keyof List]: Stored<List[Index]> }
+type CarriedList<List extends readonly unknown[], Via> = List[number][] extends List
+  ? Carried<List[number], Via>[]
+  : { [Index in keyof List]: Carried<List[Index], Via> }
 
 export interface EventOptions<Value> {
   /** Seconds. @default no limit */
@@ -95,6 +120,13 @@ export interface DurableContext extends TaskContext {
   /** Resolves with the value of `app.emit(event, value)`, even if that came first, or with null after the timeout. */
   waitFor<Value = unknown>(this: void, event: string, options?: EventOptions<Value>): Promise<Value | null>
   /** Calls a task or a canvas, in any language, and resolves with its result. The default timeout is one day. */
+  call<Result = unknown>(
+    this: void,
+    name: [Received<Result>] extends [Result] ? never : string,
+    signature: Signature<never, Result>,
+    options?: { readonly timeout?: number },
+  ): Promise<Received<Result>>
+  /** Calls a task or a canvas. A result that arrives as it is keeps its type. */
   call<Result = unknown>(
     this: void,
     name: string,
