@@ -78,7 +78,7 @@ const wakeCalls: Statement = { name: 'wake_task_calls', text: 'select wake_task_
 const readCalls: Statement = {
   name: '',
   text: `
-    select queue, line, note, message, holder is not null as "isClaimed" from task_line_calls
+    select queue, line, note, message, holder is not null and state <> 'reviewed' as "isClaimed" from task_line_calls
     where id >= $1::text and id < $1 || chr(127) order by id limit 20`,
 }
 

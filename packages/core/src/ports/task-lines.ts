@@ -100,6 +100,7 @@ export interface LineAnswer {
 
 export interface LinedCall extends Pick<LineEntry, 'line' | 'note' | 'message'> {
   readonly queue: string
+  /** A worker has claimed it to run it. A claim for review does not count. */
   readonly isClaimed: boolean
 }
 

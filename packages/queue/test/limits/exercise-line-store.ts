@@ -261,6 +261,7 @@ export function exerciseLineStore(name: string, open: () => Promise<LimitStoreFi
       expect(await store.wakeCalls([`${own}2`, `${own}7`])).toBe(1)
       const { claims } = await exchange({ reviews: 9 })
       expect(claims).toMatchObject([{ message: '2x', line: '' }])
+      expect(await store.readCalls?.(`${own}2`)).toMatchObject([{ isClaimed: false }])
       await exchange(end(claims, 'returned'))
       expect(await drain()).toEqual(['1', '2x', '3'])
     })

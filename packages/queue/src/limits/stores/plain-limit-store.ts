@@ -55,7 +55,7 @@ export abstract class PlainLimitStore implements TaskLineStore {
       [...calls.values()]
         .filter(({ id }) => id.startsWith(prefix))
         .slice(0, 20)
-        .map((call) => ({ ...call, isClaimed: call.holder !== null })),
+        .map((call) => ({ ...call, isClaimed: call.holder !== null && !call.isReview })),
     )
   }
 

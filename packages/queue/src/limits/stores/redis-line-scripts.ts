@@ -229,7 +229,7 @@ for _, queue in ipairs(call('SMEMBERS', prefix .. 'queues')) do
   for _, id in ipairs(call('ZRANGEBYLEX', keyOf(queue, 'ids'), '[' .. ARGV[1], '(' .. ARGV[1] .. string.char(127), 'LIMIT', 0, 20 - #found)) do
     local c, message = find(id), call('HGET', messagesKey, id)
     if c and message then
-      found[#found + 1] = cjson.encode({ queue = queue, line = c.line, note = c.note, message = message, isClaimed = not not c.holder })
+      found[#found + 1] = cjson.encode({ queue = queue, line = c.line, note = c.note, message = message, isClaimed = not not c.holder and not c.isReview })
     end
   end
 end
