@@ -28,7 +28,6 @@ import {
 } from './journal-records.ts'
 import type { JournalNotes, JournalRecord, StepState } from './journal-records.ts'
 import { readLatestJournal } from './latest-journal.ts'
-import { leadsGroup } from './parked-entry.ts'
 import { hasWaited } from './left-calls.ts'
 import { journalFull, journalLimits, StepError } from './step-protocol.ts'
 import type { KeptInput, StepKind, StepOutcome } from './step-protocol.ts'
@@ -203,7 +202,7 @@ export class CallJournal {
   async #followResumed(entries: readonly JournalEntry[]): Promise<readonly JournalEntry[]> {
     const { journal } = this.#deps
     const { journalId } = new JournalState(entries)
-    if (journalId === '' || !leadsGroup(this.#task) || this.#task.startedAt === null) return entries
+    if (journalId === '' || !this.#task.limited?.group || this.#task.startedAt === null) return entries
     const key = `resumed:${digest(journalId)}`
     await journal.write({ key, action: 'put', entries: [{ name: this.key, value: '' }], keepMs: keptMs.open })
     for (const { name } of (await journal.read(key)).entries.toReversed()) {
