@@ -11,7 +11,6 @@ import type * as Predict from '../predict/celeriac.ts'
 import { loadFor, timeCalls, type HttpTarget } from '../predict/http-load.ts'
 import { sampleData } from '../predict/sample-data.ts'
 import type * as Durable from '../tasks/durable-rig.ts'
-import { timeCalls as timeSteps } from '../tasks/durable.ts'
 import type * as Latency from '../tasks/latency.ts'
 import type * as OnRedis from '../tasks/on-redis.ts'
 import { median } from '../tasks/report.ts'
@@ -123,6 +122,20 @@ async function onRedis(setting: Setting): Promise<Turn> {
     const { drain, flow } = await measureOnRedis('celeriac', { ...setting, commands: setting, tasks: 40_000 })
     return { drain: 1_000 / drain, flow: 1_000 / flow }
   }
+}
+
+/** The time ends at the last step's mark, because a result is noticed only at the next poll of PostgreSQL. */
+async function timeSteps(rig: Durable.DurableRig, calls: number, count: number): Promise<number> {
+  const event = randomUUID()
+  await rig.application.emit(event, true)
+  const startedAt = Date.now()
+  const results = await rig.application.applyMany(
+    Array.from({ length: calls }, () => rig.steps.si(count, event)),
+  )
+  let endedAt = startedAt
+  for (let index = 0; index < calls; index++) endedAt = (await rig.nextMark()).atMs
+  await Promise.all(results.map((result) => result.get()))
+  return endedAt - startedAt
 }
 
 async function steps(setting: Setting): Promise<Turn> {

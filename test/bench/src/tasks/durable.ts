@@ -26,7 +26,7 @@ const turnsPerRound = 3
 const journalLengths = [0, 100, 300, 900]
 const idleMs = 10_000
 
-export async function timeCalls(rig: DurableRig, calls: number, steps: number): Promise<number> {
+async function timeCalls(rig: DurableRig, calls: number, steps: number): Promise<number> {
   const startedAt = performance.now()
   const results = await rig.application.applyMany(
     Array.from({ length: calls }, () => rig.steps.si(steps, null)),
