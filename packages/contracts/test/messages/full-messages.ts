@@ -213,6 +213,7 @@ export const writtenInFull = {
       ...golden('task-history').batch.body,
       records: golden('task-history').batch.body.records.map((record) => ({
         ...record,
+        tags: ['team:42'],
         retry_of: 'failed-call',
         tags: ['customer:42'],
         steps: {
@@ -233,6 +234,8 @@ export const writtenInFull = {
         },
       })),
       purged: golden('task-history').purge.body.purged,
+      purged_delayed: true,
+      purged_at_most: 3,
     }),
     'run changes': contracts.encodeRunChanges(
       'celeriac.live',
