@@ -129,7 +129,8 @@ export class CallJournal {
   /** The worker masks the outcome, because only it knows the task's declaration and its own secrets. */
   recordOutcome(name: string, kind: StepKind, outcome: StepOutcome): JournalRecord {
     this.#notePrivacy(outcome)
-    const record = { type: 'ended', ...this.identify(name, kind), outcome } as const
+    const { label, attempt } = this.identify(name, kind)
+    const record = { type: 'ended', name, label, kind, attempt, outcome } as const
     if (outcome.failure !== undefined) return { ...record, shown: this.showFailure(outcome.failure) }
     if (outcome.text === undefined) return record
     const isSecret = isMaskedKey(name, this.#deps.history.policies.of(this.#task.name))

@@ -182,10 +182,13 @@ export class DurableRun {
     }
     const finished = [...notes, ...this.#recordOutcomes(request.finished)]
     const due: string[] = []
-    const over = await this.#waits.update(request.waits, due).catch(async (error: unknown) => {
+    let over: readonly JournalRecord[] = []
+    try {
+      if (request.waits.length > 0 || this.#waits.hasOpen) over = await this.#waits.update(request.waits, due)
+    } catch (error) {
       await journal.append(finished)
       throw error
-    })
+    }
     const records = [...over, ...finished]
     await journal.append(records)
     const steps = records.filter((record) => 'name' in record)

@@ -32,6 +32,10 @@ export class OpenWaits {
     this.#deps = deps
   }
 
+  get hasOpen(): boolean {
+    return this.#open.size > 0
+  }
+
   get dueAt(): number {
     return Math.min(
       never,
@@ -45,7 +49,6 @@ export class OpenWaits {
 
   /** Begins the new waits, and gives the records of all that are over, earliest first. It adds the steps to try again to `due`. */
   async update(requests: readonly WaitRequest[], due: string[]): Promise<readonly JournalRecord[]> {
-    if (requests.length + this.#open.size === 0) return []
     const [journal, deps] = [this.#journal, this.#deps]
     const { now } = await deps.insist(() => deps.journal.read('clock'))
     await this.#begin(requests, now)

@@ -102,15 +102,25 @@ export class Replay {
 
   runStep(name: string, work: Work): void {
     let tries = this.#known.get(name)?.tries ?? 0
+    // This does not use `during`, because its further promises would slow down every step.
     const run = async (): Promise<void> => {
+      this.#running += 1
       this.#waiting.delete(name)
       if (tries === 0) this.#unnoted.set(name, performance.now())
-      const outcome = await work(tries++).finally(() => this.#unnoted.delete(name))
-      if ('kind' in outcome) return waitForTry(outcome)
-      if (outcome.isRetried === true) this.#retriable.push(name)
-      this.#finished.push({ name, kind: 'step', outcome })
+      try {
+        const outcome = await work(tries++)
+        if ('kind' in outcome) return waitForTry(outcome)
+        if (outcome.isRetried === true) this.#retriable.push(name)
+        this.#finished.push({ name, kind: 'step', outcome })
+      } catch (error) {
+        this.end({ error })
+      } finally {
+        this.#unnoted.delete(name)
+        this.#running -= 1
+        this.#wake()
+      }
     }
-    const start = (): void => void this.during(run().catch((error: unknown) => this.end({ error })))
+    const start = (): void => void run()
     const waitForTry = (wait: WaitRequest): void => {
       this.#retrying.set(name, start)
       this.beginWait(wait)
@@ -275,9 +285,9 @@ export class Replay {
     }
     this.#askedAt = askedAt
     this.journalId = reply.journalId
-    for (const step of reply.steps) {
-      this.#known.set(step.name, { ...step, position: this.#ready.push(undefined) - 1 })
-      this.#offer(step.name)
+    for (const { name, kind, outcome, isSent, tries } of reply.steps) {
+      this.#known.set(name, { name, kind, outcome, isSent, tries, position: this.#ready.push(undefined) - 1 })
+      this.#offer(name)
     }
     for (const name of reply.due ?? []) if (this.ending === null) this.#retrying.get(name)?.()
     return reply.start

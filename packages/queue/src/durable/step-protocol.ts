@@ -25,7 +25,7 @@ export interface StepOutcome {
 export interface KnownStep {
   readonly name: string
   readonly kind: StepKind
-  readonly outcome?: StepOutcome
+  readonly outcome?: StepOutcome | undefined
   /** Its child has been published. */
   readonly isSent?: boolean | undefined
   /** The failed tries of a step with its own retries. */
