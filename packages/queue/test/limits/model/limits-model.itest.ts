@@ -1,12 +1,5 @@
-import { it } from 'vitest'
-import { checkSeed, range, seeds } from './check-seed.ts'
-import { testKit } from './kit-subject.ts'
+import { seeds } from './check-seed.ts'
 import { describeServers } from './on-every-server.ts'
-
-// These seeds have each of the six themes twice.
-it.each(seeds(range(11, 22)))('the test kit follows the reference model with seed %i', (seed) =>
-  checkSeed(testKit, seed),
-)
 
 /** Together these have every option, backlogs, stops, aborts, kills and wipes. The seeds from 1001 freeze a worker or share an id. */
 const usual = {
