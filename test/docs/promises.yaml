@@ -728,7 +728,7 @@ pages:
       - says: [Without a module]
         tests:
           - packages/queue/test/worker/plain/crash-counter.test.ts
-      - says: [A call fails if its worker]
+      - says: [A call fails if its worker, Queued and delayed calls]
         tests:
           - packages/queue/test/durable/changed-code.test.ts
           - packages/queue/test/testing/rolling-deploys.test.ts > a call with arguments of a newer version waits for it, and fails when its time is over

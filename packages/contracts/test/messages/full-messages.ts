@@ -213,7 +213,6 @@ export const writtenInFull = {
       ...golden('task-history').batch.body,
       records: golden('task-history').batch.body.records.map((record) => ({
         ...record,
-        tags: ['team:42'],
         retry_of: 'failed-call',
         tags: ['customer:42'],
         steps: {
