@@ -1,6 +1,6 @@
 // Joins the compiled task library into a few files: ES modules for the tasks-only package, and CommonJS for loaders such as
 // Jest's. What they contain follows from the imports of their entries. Run it after `importByPath`.
-import { build } from 'esbuild'
+import { build, transform } from 'esbuild'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { adaptModule, keepClassNames, pathFrom, startsQueueEntries, writeChunks } from './bundle-cli.mjs'
@@ -38,6 +38,9 @@ const shared = {
 }
 const isOurs = (file) => !pathFrom(root, file).includes('node_modules/')
 
+/** Shortens the local names of a library. Its top-level names stay, and so do all of ours, for stack traces. */
+const shorten = async (text) => (await transform(text, { minifyIdentifiers: true, minifySyntax: true })).code
+
 /**
  * Writes ES modules that share their chunks, so that a worker and the user's tasks get the same classes and state.
  * @param {Record<string, string>} entryPoints compiled files, by the name that each gets
@@ -53,9 +56,12 @@ export async function bundleModules(entryPoints, outdir) {
     plugin.onLoad({ filter: /cli.dist.version\.js$/ }, () => ({
       contents: `export const cliVersion = '${version}'`,
     }))
-    plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => ({
-      contents: keepClassNames(readFileSync(path, 'utf8')).replace("'../../migrations'", "'../migrations'"),
-    }))
+    plugin.onLoad({ filter: /\.[cm]?js$/ }, async ({ path }) => {
+      const text = keepClassNames(readFileSync(path, 'utf8'))
+      return {
+        contents: isOurs(path) ? text.replace("'../../migrations'", "'../migrations'") : await shorten(text),
+      }
+    })
   }
   return listPackages(await writeChunks({ entryPoints, outdir, metafile: true }, setup))
 }
@@ -72,10 +78,14 @@ export async function bundleCommonJs(directory, chunksFolder, entries = libraryE
   const folder = 'packages/tasks/dist'
   const setup = (plugin) => {
     leaveOut(plugin, [...platform, exporters])
-    plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => {
+    plugin.onLoad({ filter: /\.[cm]?js$/ }, async ({ path }) => {
       const text = keepClassNames(readFileSync(path, 'utf8'))
       const location = chunksFolder && startsQueueEntries(path) ? join(root, chunksFolder, 'index.js') : path
-      return { contents: isOurs(path) ? adaptModule(text, pathFrom(join(root, folder), location)) : text }
+      return {
+        contents: isOurs(path)
+          ? adaptModule(text, pathFrom(join(root, folder), location))
+          : await shorten(text),
+      }
     })
   }
   const contents = Object.entries(entries)
