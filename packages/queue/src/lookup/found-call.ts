@@ -11,7 +11,7 @@ export interface CallWait {
   readonly childIds: readonly string[]
 }
 
-/** What an application can find out about a call. A field is null if nothing that is stored tells it. */
+/** A call as `app.findCall` reports it. A field is null if no store holds its value. */
 export interface FoundCall<Input = unknown> {
   readonly id: string
   /**

@@ -10,7 +10,7 @@ import { earlierIdsHeader, madeHeader, writeEarlierIds, type Resending } from '.
 import type { PlainTask } from '../../worker/plain/plain-task.ts'
 import { dueHeader, laneHeader } from '../failure-headers.ts'
 
-/** What is known of a failed call. Its message may have been withheld, or have come from Python without a time. */
+/** The headers and times of a failed call. Its message may have been withheld, or have come from Python without a time. */
 export interface FailedIdentity {
   readonly taskId: string
   readonly headers: JsonObject
