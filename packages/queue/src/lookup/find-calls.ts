@@ -8,6 +8,7 @@ import type { ControlClient } from '../control/control-client.ts'
 import { describeDurableCall } from '../durable/describe-call.ts'
 import { journalPrefixOf } from '../durable/journal-records.ts'
 import { FailureList } from '../failures/failure-list.ts'
+import { findRetryResult } from '../failures/retry/retry-marks.ts'
 import { callRecordIdOf } from '../history/call-records.ts'
 import { HistoryPolicies } from '../history/history-options.ts'
 import type { AppLimits } from '../limits/app-limits.ts'
@@ -59,7 +60,7 @@ export async function findCall(id: string, deps: LookupDeps): Promise<FoundCall>
   )
     call = { ...call, state: 'revoked', dueAt: null, waitsFor: [] }
   if (!limits.journal.isAvailable || !/failed|revoked|unknown/.test(call.state)) return call
-  const retriedAs = await openFailures(deps).findRetry(id)
+  const retriedAs = await findRetryResult(limits.journal, id)
   if (retriedAs === undefined) return call
   return { ...call, retriedAs, ...(call.state === 'unknown' && { state: 'failed', isCertain: true }) }
 }

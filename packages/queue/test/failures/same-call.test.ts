@@ -31,6 +31,9 @@ it.each([
   await retryAll()
   expect(await follow()).toMatchObject([{ result }, { result }])
   expect(await handles[0].status()).toBe('FAILURE')
+  let found = await app.findCall(handles[1].id)
+  while (found.retriedAs !== null) found = await app.findCall(found.retriedAs)
+  expect(found.id).toBe((await handles[1].followRetries()).id)
 })
 
 it('follows each call of a reused id to its own retry', async () => {
