@@ -70,17 +70,23 @@ SET enable_mergejoin = off
 AS $$
 DECLARE
 	v_reason text;
+	v_consent jsonb := '{}';
 BEGIN
 	SELECT find_hold_reason(NEW.name, NEW.alias, r) INTO v_reason FROM runs r WHERE r.id = NEW.run_id;
 	IF v_reason IS NULL AND NEW.deployment ->> 'on_doubt' = 'hold' AND NEW.deployment -> 'doubts' -> 0 IS NOT NULL
 		AND NEW.deployment -> 'held' IS NULL AND displaces_sound_version(NEW.name, NEW.alias) THEN
 		v_reason := 'doubtful';
 	END IF;
+	-- Released clients refuse a run that has an unknown reason.
+	IF review_model_version(NEW, v_reason IS NOT NULL OR NEW.deployment ? 'held') THEN
+		v_reason := 'doubtful';
+		v_consent := '{"needs_consent": true}';
+	END IF;
 	IF v_reason IS NULL THEN
 		RETURN NEW;
 	END IF;
 	NEW.deployment := NEW.deployment
-		|| jsonb_build_object('alias', NULL, 'held', jsonb_build_object('alias', NEW.alias, 'reason', v_reason));
+		|| jsonb_build_object('alias', NULL, 'held', jsonb_build_object('alias', NEW.alias, 'reason', v_reason) || v_consent);
 	NEW.alias := NULL;
 	-- commit_batch has already cleared the alias column of the version that keeps the alias.
 	PERFORM mirror_model_aliases(NEW.name);

@@ -10,6 +10,7 @@ import {
 import {
   candidateAlias,
   championAlias,
+  shellWord,
   type ModelSummary,
   type Store,
   type TrafficShare,
@@ -19,7 +20,7 @@ import { describeMismatches, modelStateView, modelView } from '@celeriac/workflo
 import { limitWait } from '../http/api-revision.ts'
 import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { findFallback, findRollbackTarget, type ModelSwitch, type SwitchRequest } from './model-switch.ts'
+import { findFallback, type ModelSwitch, type SwitchRequest } from './model-switch.ts'
 import { findModelVersion } from './routes.ts'
 import {
   modelAliasParams,
@@ -135,8 +136,9 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/models/{name}/rollback', {
     operationId: 'rollBackModel',
-    summary: 'Restores the previous champion. Repeat to go further back.',
-    description: 'Canary traffic ends.',
+    summary: 'Restores the version that served before. Repeat to go further back.',
+    description:
+      'Canary traffic ends. A model without a champion gets none: its later versions are held instead.',
     access: 'editor',
     ownership: 'model',
     audit: {
@@ -149,7 +151,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     answers,
     errors: [...switchErrors, 'CONFLICT_MODEL_NO_PREVIOUS'],
     handle({ params: { name }, query, caller, signal, headers }, deps) {
-      const findTargets = async () => [await findRollbackTarget(deps.store, name)]
+      const findTargets = async () => [(await deps.store.findRollbackVersion(name)) ?? undefined]
       return switchModel(
         deps,
         { name, alias: championAlias, isNow: query.now, signal, waitMs: limitWait(headers), findTargets },
@@ -271,6 +273,13 @@ async function switchModel(
   commit: () => Promise<ModelSummary>,
 ) {
   const warnings = [...(await modelSwitch.prepare(request))]
+  const { name, alias } = request
+  const change =
+    favoured === undefined || alias !== championAlias
+      ? null
+      : await store.compareWithServing({ name, version: favoured })
+  if (change !== null)
+    warnings.push(`${change.message}; to go back: celeriac models rollback ${shellWord(name)}`)
   const summary = await commit()
   modelChanged(summary.name)
   const found =

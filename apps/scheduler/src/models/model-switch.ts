@@ -1,11 +1,4 @@
-import {
-  AppError,
-  championAlias,
-  championToRestore,
-  type ModelChange,
-  type ModelSummary,
-  type Store,
-} from '@celeriac/core'
+import { AppError, championAlias, type ModelSummary, type Store } from '@celeriac/core'
 import type { PredictFleet, WarmProgress } from '@celeriac/serving'
 
 export interface SwitchRequest {
@@ -91,20 +84,6 @@ export class ModelSwitch {
 
 const describeRoute = ({ aliases, canary, shadow }: ModelSummary, alias: string | null): string =>
   JSON.stringify(alias === null ? [aliases[championAlias], canary, shadow] : [aliases[alias]])
-
-/** Predicts which version a rollback restores. */
-export async function findRollbackTarget(store: Store, name: string): Promise<number | undefined> {
-  const moves: ModelChange[] = []
-  let cursor: string | null = null
-  do {
-    const page = await store.listModelChanges({ name, limit: pageSize, ...(cursor !== null && { cursor }) })
-    moves.push(
-      ...page.items.filter((each) => each.alias === championAlias && each.version !== each.previousVersion),
-    )
-    cursor = page.cursor
-  } while (cursor !== null && championToRestore(moves) === null)
-  return championToRestore(moves) ?? undefined
-}
 
 /** Predicts which version answers without a champion, if the versions `excluded` have shares. */
 export async function findFallback(

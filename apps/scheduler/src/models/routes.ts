@@ -106,10 +106,11 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
     errors: ['NOT_FOUND_MODEL'],
     async handle({ params: { name } }, { store, modelSwitch }) {
       const { summary, route } = await summaryAndRoute(name, store)
-      return {
-        status: 200,
-        body: { ...modelRouteView(summary, route), loading: modelSwitch.progressOf(name) },
+      const more = {
+        rollback_version: (await store.findRollbackVersion(name)) ?? undefined,
+        loading: modelSwitch.progressOf(name),
       }
+      return { status: 200, body: { ...modelRouteView(summary, route), ...more } }
     },
   }),
   defineRoute('GET /api/v1/models/{name}/changes', {
@@ -151,7 +152,12 @@ async function describeVersion(name: ModelVersionName, store: Store): Promise<Mo
   const model = await findModelVersion(name, store)
   const outcomes = await store.findRunOutcomes({ runIds: [model.runId], maxOperators: 0 })
   const commit = outcomes.get(model.runId)?.commit
-  return { ...modelView(model), ...(commit !== undefined && { commit }) }
+  const against = await store.compareWithServing(model)
+  return {
+    ...modelView(model),
+    ...(commit !== undefined && { commit }),
+    ...(against && { against_serving: against }),
+  }
 }
 
 async function requireModel(name: string, store: Store): Promise<ModelSummary> {

@@ -209,7 +209,11 @@ export async function readRun(
   }
 }
 
-const heldVersionView = ({ operatorId, ...version }: HeldVersion) => ({ operator_id: operatorId, ...version })
+const heldVersionView = ({ operatorId, needsConsent, ...version }: HeldVersion) => ({
+  operator_id: operatorId,
+  ...version,
+  ...(needsConsent && { needs_consent: true }),
+})
 
 async function submit(
   asked: Submission & { readonly documentSchedule?: DocumentSchedule | null },

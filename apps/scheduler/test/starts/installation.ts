@@ -157,12 +157,19 @@ export class Installation {
 
   /** Calls the API, and throws unless the call succeeds. A string is sent as it is, with the given type. */
   // oxlint-disable-next-line typescript/no-explicit-any
-  async call(method: string, path: string, body?: object | string, type = 'application/yaml'): Promise<any> {
+  async call(
+    method: string,
+    path: string,
+    body?: object | string,
+    type = 'application/yaml',
+    headers = {},
+  ): Promise<any> {
     const response = await fetch(`${this.#scheduler.url}/api/v1/${path}`, {
       method,
       headers: {
         authorization: `Bearer ${token}`,
         'content-type': typeof body === 'string' ? type : 'application/json',
+        ...headers,
       },
       ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
     })

@@ -74,6 +74,11 @@ export const modelSchema = named(
       .array(operatorWarningSchema)
       .optional()
       .describe('Reasons to distrust its metrics, from training and evaluation. Absent if there are none.'),
+    against_serving: operatorWarningSchema
+      .optional()
+      .describe(
+        'Present if it predicts something else than the serving version, or is clearly worse. Absent in lists.',
+      ),
     important_columns: importantColumnsSchema.optional(),
     deployment: jsonObjectSchema.describe(
       'What the deploying operator reported: all of the above, parameters, data hash, library versions.',
@@ -146,6 +151,10 @@ export const modelRouteSchema = named(
       .describe(
         'The version that serves the remaining requests: the champion, otherwise the newest version that is neither archived nor held, preferring one without a share. Null if there is none.',
       ),
+    rollback_version: z
+      .int()
+      .optional()
+      .describe('The version that a rollback would restore, if there is one.'),
     loading: z
       .object({ version: z.number().int(), loaded: z.number().int(), workers: z.number().int() })
       .optional()

@@ -10,6 +10,8 @@ import { formField } from '../value-form.ts'
  * `approval`. Earlier clients reject a whole answer over one unknown value, so they are not sent these.
  */
 export const apiRevisionHeader = 'x-celeriac-api'
+/** A client sends 1 with a run if it asks about `needs_consent`. Older servers would refuse a field, but ignore a header. */
+export const askFirstHeader = 'x-celeriac-ask-first'
 
 export const operatorStateSchema = z
   .enum(operatorTaskStates)

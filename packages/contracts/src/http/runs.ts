@@ -218,6 +218,12 @@ export const runSchema = named(
           version: z.int(),
           alias: z.string().nullable().describe('The alias that was not moved.'),
           reason: z.enum(holdReasons),
+          needs_consent: z
+            .boolean()
+            .optional()
+            .describe(
+              'The run was submitted with the header `x-celeriac-ask-first: 1`, and warns of `target_changed` or `worse_than_serving`. To consent, give the version its `alias`.',
+            ),
         }),
       )
       .optional()

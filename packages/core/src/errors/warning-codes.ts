@@ -36,6 +36,10 @@ export const verdicts = {
   leaking_feature:
     'One feature alone predicts the label, or the label was computed from features. Leave them out unless they are known at prediction time.',
   similar_labels: 'Labels that differ only by case or padding count as separate classes. Spell them alike.',
+  target_changed:
+    'A new version predicts another column, task or set of labels than the serving one. Roll it back, or deploy it under another name.',
+  worse_than_serving:
+    "A new version's held-out score is clearly worse than the serving one's. Check its data, or roll it back.",
   join_matched_nothing: 'No row of a join has a match. Check the keys of both tables.',
   join_keys_differ:
     'Many more rows of a join would match if case and padding were ignored. Spell the keys alike.',
@@ -182,6 +186,8 @@ export const warningCodes = {
     outside_files: 'A model reads files that its version does not store. Keep their content in the model.',
     version_changed:
       'A library or file differs from the one that the version recorded. Restore it, or train again.',
+    same_rows:
+      'A new version was trained on exactly the rows of the previous one. If you expected new rows, check its source.',
     version_not_loaded:
       'A predict worker had not loaded the version when it was registered, so requests to it may fail. Read `celeriac models logs`.',
     serving_mismatch:

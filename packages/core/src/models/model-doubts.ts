@@ -47,6 +47,9 @@ export function settleDoubts(
   findOrigin: (operatorId: string) => DoubtOrigin | undefined,
   ownSilence: readonly string[] = [],
 ): TaskResult {
+  // The store compares the version with the serving one, and needs to know which of its warnings to leave out.
+  if (result.deployment !== undefined && ownSilence.length > 0)
+    result = { ...result, deployment: { ...result.deployment, silence: [...ownSilence] } }
   const copied = result.deployment?.['doubts']
   if (!Array.isArray(copied)) return result
   const doubts = copied.filter(isMapping).flatMap((doubt): JsonObject[] => {

@@ -1,4 +1,5 @@
 import type { Instant, JsonObject } from '../encoding/json.ts'
+import type { OperatorWarning } from '../runs/run.ts'
 import type { ModelMonitoring, PredictionLogSettings } from './model-monitoring.ts'
 import type { Page } from './page.ts'
 import type { HiddenTeams } from './team-store.ts'
@@ -7,7 +8,7 @@ import type { HiddenTeams } from './team-store.ts'
 export const championAlias = 'champion'
 export const candidateAlias = 'candidate'
 
-/** A registered version. Immutable but for `aliases` and `archivedAt`. */
+/** A registered version. Immutable but for `aliases`, `archivedAt` and whether its deployment is `held`. */
 export interface ModelVersionRecord {
   readonly name: string
   readonly version: number
@@ -152,6 +153,13 @@ export interface ModelRegistry extends ModelMonitoring {
   findModel(name: string): Promise<ModelSummary | null>
   /** Null: no such model, or all of its versions are archived or held. */
   findModelRoute(name: string): Promise<ModelRoute | null>
+  /** The warning for letting this version serve in place of the one that does. Null if callers would lose nothing. */
+  compareWithServing(query: {
+    readonly name: string
+    readonly version: number
+  }): Promise<OperatorWarning | null>
+  /** The version that a rollback would restore. */
+  findRollbackVersion(name: string): Promise<number | null>
   /** For caches: the revision of each of these models that exists. Null asks for the first 1,000 by name. */
   listModelRevisions(names: readonly string[] | null): Promise<ReadonlyMap<string, number>>
   listModelChanges(page: {
@@ -178,7 +186,8 @@ export interface ModelRegistry extends ModelMonitoring {
   }): Promise<ModelSummary>
   /**
    * Makes the version that `champion` named before the last change champion again, and ends canary traffic; done again,
-   * it goes one change further back. CONFLICT_MODEL_NO_PREVIOUS when there is none, or it is archived.
+   * it goes one change further back. Before the first champion, it goes back through the versions that served as the
+   * newest. CONFLICT_MODEL_NO_PREVIOUS when there is none, or it is archived.
    */
   rollbackModel(change: { readonly name: string; readonly actor: string | null }): Promise<ModelSummary>
   /** Replaces both. NOT_FOUND_MODEL, CONFLICT_MODEL_ARCHIVED. */

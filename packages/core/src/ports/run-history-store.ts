@@ -9,6 +9,8 @@ export interface HeldVersion {
   /** The alias that the operator asked for. */
   readonly alias: string | null
   readonly reason: HoldReason
+  /** See `RunOrigin.asksFirst`. */
+  readonly needsConsent: boolean
 }
 
 /** The earliest and the latest due time among some runs, written as in a run's context. */

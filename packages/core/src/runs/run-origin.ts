@@ -32,6 +32,8 @@ export interface RunOrigin {
    * (`hold_model_version`), because only there can two runs of one model be compared without a race.
    */
   readonly movesAliases?: boolean
+  /** A version that predicts something else than the serving one, or is clearly worse, waits for a person's consent. */
+  readonly asksFirst?: true
 }
 
 /** Marks a new run that stands in for a finished one, and so follows that run's rules. */

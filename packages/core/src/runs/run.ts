@@ -48,6 +48,12 @@ export type DatasetTrail = {
   readonly written: Readonly<Record<string, JsonObject>>
 }
 
+export interface OperatorWarning {
+  readonly code: string
+  readonly message: string
+  readonly columns?: readonly string[]
+}
+
 /** What a successful attempt produced. References only: the data is in the artifact store. */
 export interface TaskResult {
   /** Output port (decimal string) → artifact. */
@@ -68,11 +74,7 @@ export interface TaskResult {
   /** Parameters that were dropped, renamed or rewritten for the installed libraries. */
   readonly compat: readonly JsonObject[]
   /** Reasons to doubt the result, such as leakage into an evaluation. */
-  readonly warnings?: readonly {
-    readonly code: string
-    readonly message: string
-    readonly columns?: readonly string[]
-  }[]
+  readonly warnings?: readonly OperatorWarning[]
   /** Present when the operator deployed a model: registered in the same transaction as the success. */
   readonly deployment?: JsonObject
   /** Present when the operator wrote a data set. A trigger registers it in the same transaction as the success. */

@@ -95,6 +95,7 @@ def scans():
 def test_the_table_has_each_warning_that_is_given_once_and_no_other(scans):
     python = {code for codes, _ in scans.values() for code in codes}
     sql = search(r"'warnings',[^;]*?'code',\s*'?([^,]*?)'?,", "packages/store/rules/*.sql")
+    sql |= search(r"'code', '(\w+)'", "packages/store/rules/serving-changes.sql")
     # The codes of errors are in capitals, so any other code in these files is a warning.
     typescript = search(
         r"(?:(?<!typeof )\bcode(?::| [=!]==) |withWarning\(.*, )['`]([a-z][^'`]*)",

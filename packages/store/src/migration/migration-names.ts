@@ -63,4 +63,5 @@ export const migrationNames: readonly string[] = [
   '0060_output_history',
   '0061_model_verdicts',
   '0062_call_tags',
+  '0063_serving_changes',
 ]

@@ -66,7 +66,7 @@ export {
   listModelDays,
   setPredictionLog,
 } from './models/model-monitoring.ts'
-export { findModelRoute } from './models/find-model-route.ts'
+export { compareWithServing, findModelRoute } from './models/find-model-route.ts'
 export { listModelChanges } from './models/list-model-changes.ts'
 export { findModel, listModelRevisions } from './models/model-summary.ts'
 export {
@@ -75,7 +75,7 @@ export {
   listModelVersionHeads,
   listModelVersions,
 } from './models/model-versions.ts'
-export { rollbackModel } from './models/rollback-model.ts'
+export { findRollbackVersion, rollbackModel } from './models/rollback-model.ts'
 export { removeModelAlias, setModelAlias } from './models/set-model-alias.ts'
 export { setModelTraffic } from './models/set-model-traffic.ts'
 export { deleteOldNotifications, listNotifications } from './notifications/history.ts'

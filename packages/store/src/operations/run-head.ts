@@ -84,10 +84,10 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.trace_context !== null && { trace: row.trace_context }),
 })
 
-export const toStoredOrigin = ({ isBackfill, work }: RunOrigin): StoredOrigin | null =>
-  isBackfill === undefined && work === undefined
+export const toStoredOrigin = ({ isBackfill, work, asksFirst }: RunOrigin): StoredOrigin | null =>
+  (isBackfill ?? work ?? asksFirst) === undefined
     ? null
-    : { ...(isBackfill && { isBackfill }), ...(work && { work }) }
+    : { ...(isBackfill && { isBackfill }), ...(work && { work }), ...(asksFirst && { asksFirst }) }
 
 export const toRunParent = ({
   runId,

@@ -47,9 +47,10 @@ const heldVersions: Statement = {
   name: 'list_held_versions',
   text: `
     select operator_id as "operatorId", name as model, version,
-      deployment #>> '{held,alias}' as alias, deployment #>> '{held,reason}' as reason
+      deployment #>> '{held,alias}' as alias, deployment #>> '{held,reason}' as reason,
+      deployment #> '{held,needs_consent}' is not null as "needsConsent"
     from model_versions v
-    where run_id = $1 and deployment -> 'held' is not null and v.alias is null and attempt = (
+    where run_id = $1 and not deployment -> 'held' ? 'rolled_back' and v.alias is null and attempt = (
       select max(attempt) from model_versions where run_id = v.run_id and operator_ordinal = v.operator_ordinal
     )
     order by operator_ordinal`,

@@ -104,6 +104,10 @@ export const modelCases: Record<keyof ModelRegistry, string | readonly Case[]> =
       sorts: aliases,
     },
   ],
+  compareWithServing: [
+    { what: 'a version', run: (store) => store.compareWithServing({ name: 'model-5', version: 2 }) },
+  ],
+  findRollbackVersion: [{ what: 'without a champion', run: (store) => store.findRollbackVersion('model-5') }],
   listModelVersionHeads: [
     { what: 'the newest', run: (store) => store.listModelVersionHeads(50), index: 'model_versions_pkey' },
   ],

@@ -103,11 +103,21 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         0, lambda place: written.append(write(ctx, place, model, chain, raw, lineage, sample, hash_files))
     )
     report = check_serving(*written[0], interpreter, model, chain, ctx.params["tolerance"])
-    checked: dict[str, Any] = {"serving_check": report, **review}
+    checked: dict[str, Any] = {"serving_check": report, **review, **describe_purpose(model, raw)}
     if announce(ctx, report):
         checked |= {"alias": None, "held": {"alias": ctx.params["alias"], "reason": "serving_mismatch"}}
     ctx.deployment(description(ctx, uri, lineage | checked))
     print(f"packed {name}: {len(accepted['inputs'])} inputs, {len(chain)} transforms, {sample.num_rows} sample rows")
+
+
+def describe_purpose(model: ModelArtifact, raw: TableArtifact) -> dict[str, Any]:
+    """The registry compares these with the version that serves. The rows are those from before any transform."""
+    rows_hash = raw.sidecar.get("data_hash") if model.sidecar.get("rows") else None
+    return {
+        "target": model.sidecar.get("target"),
+        "task": None if model.is_custom else model.sidecar["task"],
+        "rows_hash": rows_hash,
+    }
 
 
 def declare(ctx: Context, model: ModelArtifact, accepted: dict[str, Any], raw: TableArtifact) -> None:

@@ -6,7 +6,7 @@ import { rowsOf } from '../../sql-rows.ts'
 import { pathToArtifact } from '../datasets.ts'
 import { rolesOf, versionOf } from './archive-model-version.ts'
 import { changeModel } from './change-model.ts'
-import { rollbackTarget } from './rollback-model.ts'
+import { findFormerChampion } from './rollback-model.ts'
 
 /** Open runs that an answer names. */
 const mostRunsNamed = 10
@@ -58,7 +58,7 @@ async function requireUnused(
   runs: readonly string[],
 ): Promise<void> {
   const traffic = rolesOf(before, version)
-  const isRollbackTarget = (await rollbackTarget(db, name)) === version
+  const isRollbackTarget = (await findFormerChampion(db, name)) === version
   const users = [
     ...(aliases.length > 0 ? [`the alias ${aliases.join(', ')} points to it`] : []),
     ...(traffic.length > 0 ? [`it has a share of traffic (${traffic.join(', ')})`] : []),

@@ -1,27 +1,13 @@
 import { and, eq, sql } from 'drizzle-orm'
-import { championAlias, type ModelRoute } from '@celeriac/core'
+import type { ModelRoute, OperatorWarning } from '@celeriac/core'
 import type { Operation } from '../../database.ts'
 import { models, modelVersions } from '../../schema/index.ts'
 import { modelVersionColumns } from './model-versions.ts'
 
-/**
- * In one statement: a route never shows the champion of one moment beside the canary of another. A held version serves
- * only as the champion, or if the migration `held_versions` found it serving. Without a champion, a canary or
- * shadow keeps to its share for as long as another version can answer the rest.
- */
+/** In one statement: a route never shows the champion of one moment beside the canary of another. */
 export const findModelRoute: Operation<'findModelRoute'> = async (database, name) => {
   const chosen = sql`lateral (
-    select 'primary' as role, null::float8 as percent, coalesce(
-      (select a.version from model_aliases a where a.name = ${models.name} and a.alias = ${championAlias}),
-      (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
-        and v.deployment -> 'held' is null
-        and v.version <> all (array(select t.version from model_traffic t where t.name = ${models.name}))
-        order by v.version desc limit 1),
-      (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
-        and v.deployment -> 'held' is null order by v.version desc limit 1),
-      (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
-        and v.deployment -> 'held' -> 'serves' is not null order by v.version desc limit 1)
-    ) as version
+    select 'primary' as role, null::float8 as percent, find_serving_version(${models.name}) as version
     union all
     select t.role, t.percent, t.version from model_traffic t where t.name = ${models.name}
   ) c`
@@ -59,4 +45,14 @@ export const findModelRoute: Operation<'findModelRoute'> = async (database, name
     shadow: shareOf('shadow'),
     ...(primary.log !== null && { log: primary.log }),
   }
+}
+
+export const compareWithServing: Operation<'compareWithServing'> = async (database, { name, version }) => {
+  const [found] = await database.query((db) =>
+    db
+      .select({ warning: sql<OperatorWarning | null>`compare_with_serving(model_versions)` })
+      .from(modelVersions)
+      .where(and(eq(modelVersions.name, name), eq(modelVersions.version, sql`${version}::bigint`))),
+  )
+  return found?.warning ?? null
 }

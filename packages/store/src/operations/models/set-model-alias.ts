@@ -1,4 +1,5 @@
-import { championAlias, type ModelSummary } from '@celeriac/core'
+import { sql } from 'drizzle-orm'
+import { candidateAlias, championAlias, type ModelSummary } from '@celeriac/core'
 import type { Operation } from '../../database.ts'
 import { changeModel, endTraffic, pointAlias, requireServable } from './change-model.ts'
 import { modelNotFound } from './model-summary.ts'
@@ -20,6 +21,11 @@ export const setModelAlias: Operation<'setModelAlias'> = (
         ? await endTraffic(db, before, (_role, share) => share.version === version)
         : null
     if (previousVersion === version && traffic === null) return null
+    // Giving a version the alias that it was denied is the consent that it waits for.
+    await db.execute(sql`
+      update model_versions set deployment = deployment - 'held' || jsonb_build_object('alias', ${alias}::text)
+      where name = ${name} and version = ${version}::int and deployment #> '{held,needs_consent}' is not null
+        and coalesce(deployment #>> '{held,alias}', ${candidateAlias}) = ${alias}`)
     await pointAlias(db, name, alias, version)
     return { kind, version, alias, previousVersion, traffic, actor }
   })

@@ -1,0 +1,218 @@
+/** The serving model does not change by accident, and a rollback returns to the version that served before. */
+import fc from 'fast-check'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { callerOf, documentOf, Installation, patience } from './installation.ts'
+
+const site = new Installation()
+beforeAll(() => site.startOnPostgres())
+afterAll(() => site.stop())
+
+const churn = (auc, more = {}) => ({
+  target: 'churn',
+  task: 'binary_classification',
+  classes: ['No', 'Yes'],
+  metrics: { auc, rows: 1_000, positives: 300 },
+  ...more,
+})
+const cost = (mae, more = {}) => ({
+  target: 'cost',
+  task: 'regression',
+  metrics: { mae, rows: 400 },
+  ...more,
+})
+const script = (name, deployment) => () => ({
+  status: 'succeeded',
+  result: {
+    outputs: {},
+    metrics: {},
+    compat: [],
+    deployment: { name, alias: 'candidate', model_uri: 'file:///model', ...deployment },
+  },
+})
+let models = 0
+async function aModel(top = {}) {
+  const name = `model-${++models}`
+  await site.call('POST', 'dags', documentOf(name, top))
+  return name
+}
+async function deploy(name, deployment, { asks = false, body = {} } = {}) {
+  site.scripts.set(name, script(name, deployment))
+  const headers = asks ? { 'x-celeriac-ask-first': '1' } : {}
+  const { id } = await site.call('POST', `dags/${name}/runs`, body, undefined, headers)
+  const run = await site.waitFor(id, 'succeeded')
+  return { ...run, warnings: run.operators.flatMap(({ warnings = [] }) => warnings) }
+}
+const serving = async (name) => (await site.store.findModelRoute(name))?.primary.version
+const rollBack = (name) => site.call('POST', `models/${name}/rollback?now=true`)
+
+test.each([
+  [
+    'another target',
+    cost(10),
+    cost(1, { target: 'bmi' }),
+    'target_changed',
+    'predicts "bmi", but v1 predicts "cost"',
+  ],
+  [
+    'another task',
+    cost(10),
+    churn(0.9, { target: 'cost' }),
+    'target_changed',
+    'is a classification, but v1 is a regression',
+  ],
+  [
+    'no target',
+    cost(10),
+    { task: 'clustering' },
+    'target_changed',
+    'is a clustering, but v1 is a regression',
+  ],
+  [
+    'other labels',
+    churn(0.9),
+    churn(0.9, { classes: [false, true] }),
+    'target_changed',
+    'none of the labels',
+  ],
+  ['a version of release 0.5', { params: { y_col: 'cost' } }, churn(0.9), 'target_changed', '"churn"'],
+  ['an import of another task', cost(10), { classes: [0, 1] }, 'target_changed', 'is a classification'],
+  ['a lower AUC', churn(0.9), churn(0.8), 'worse_than_serving', 'auc is 0.8, against 0.9.'],
+  ['a higher error', cost(10), cost(15.12345), 'worse_than_serving', 'mae is 15.1, against 10.'],
+  [
+    'the same rows',
+    cost(10, { rows_hash: 'a' }),
+    cost(10, { rows_hash: 'a' }),
+    'same_rows',
+    'exactly the rows of v1',
+  ],
+  [
+    'the rows of release 0.5',
+    cost(10, { data_hash: 'a' }),
+    cost(10, { data_hash: 'a', rows_hash: 'b' }),
+    'same_rows',
+    'v1',
+  ],
+])('%s is named', async (_case, first, second, code, text) => {
+  const name = await aModel()
+  expect((await deploy(name, first)).warnings).toEqual([])
+  const { warnings } = await deploy(name, second)
+  expect(warnings).toEqual([{ code, message: expect.stringContaining(text) }])
+  expect(warnings[0].message.includes(`celeriac models rollback ${name}`)).toBe(code !== 'same_rows')
+  expect(await serving(name)).toBe(2)
+})
+
+test.each([
+  ['noise', churn(0.9), churn(0.88)],
+  ['a better model', cost(10), cost(5)],
+  [
+    'a tiny loss on many rows',
+    churn(0.9, { metrics: { auc: 0.9, rows: 1e8 } }),
+    churn(0.9, { metrics: { auc: 0.895, rows: 1e8 } }),
+  ],
+  ['the cure of a leak', churn(1, { doubts: [{ code: 'leaking_feature', message: '' }] }), churn(0.8)],
+  ['a candidate beside a champion', cost(10, { alias: 'champion' }), churn(0.9)],
+  [
+    'a new label',
+    churn(0.9),
+    churn(0.9, { task: 'multiclass_classification', classes: ['Maybe', 'No', 'Yes'] }),
+  ],
+  [
+    'odd metrics',
+    churn(85, { metrics: { auc: 85, rows: 0 } }),
+    churn(0, { classes: 7, metrics: { auc: 'x', rows: -1 } }),
+  ],
+])('%s gets no warning', async (_case, first, second) => {
+  const name = await aModel()
+  await deploy(name, first)
+  const run = await deploy(name, second, { asks: true })
+  expect([run.warnings, run.held_versions]).toEqual([[], undefined])
+})
+
+test.each(['candidate', 'champion'])('a caller who asks first decides about the %s', async (alias) => {
+  const name = await aModel()
+  await deploy(name, cost(10, { alias }))
+  const run = await deploy(name, churn(0.9, { alias }), { asks: true })
+  expect(run.held_versions).toEqual([expect.objectContaining({ version: 2, alias, needs_consent: true })])
+  expect(run.warnings[0].message).not.toContain('rollback')
+  expect(await serving(name)).toBe(1)
+  await site.call('PUT', `models/${name}/aliases/blue?now=true`, { version: 2 })
+  expect(await serving(name)).toBe(1)
+  await site.call('PUT', `models/${name}/aliases/${alias}?now=true`, { version: 2 })
+  expect(await serving(name)).toBe(2)
+  await deploy(name, churn(0.9, { alias }), { asks: true })
+  expect(await serving(name)).toBe(3)
+})
+
+test('a draft is held without a question, and its promotion warns', async () => {
+  const name = await aModel()
+  await deploy(name, cost(10))
+  const run = await deploy(name, churn(0.9), { asks: true, body: { draft: true } })
+  expect([run.warnings, run.held_versions[0].needs_consent]).toEqual([[], undefined])
+  const { against_serving: finding } = await site.call('GET', `models/${name}/versions/2`)
+  expect(finding).toMatchObject({ code: 'target_changed' })
+  const { warnings } = await site.call('POST', `models/${name}/promote?now=true`, { version: 2 })
+  expect(warnings).toContainEqual(`${finding.message}; to go back: celeriac models rollback ${name}`)
+  await rollBack(name)
+  expect(await serving(name)).toBe(1)
+})
+
+test('a scheduled run that replaces the model by a worse one needs attention, unless it is silenced', async () => {
+  const name = await aModel()
+  await deploy(name, churn(0.9))
+  site.scripts.set(name, script(name, churn(0.6)))
+  await site.waitFor((await site.call('POST', `schedules/${name}/trigger`)).run_id, 'succeeded')
+  await expect
+    .poll(async () => (await site.call('GET', 'attention')).items, patience)
+    .toMatchObject([{ kind: 'doubtful_runs', subject: name, code: 'worse_than_serving' }])
+  await site.call(
+    'POST',
+    'dags',
+    callerOf('quiet', { algo_name: 'sql', params: { query: 'SELECT 1' }, silence: ['worse_than_serving'] }),
+  )
+  site.scripts.set('call', script(name, churn(0.3)))
+  const { id } = await site.call('POST', 'dags/quiet/runs', {}, undefined, { 'x-celeriac-ask-first': '1' })
+  expect((await site.waitFor(id, 'succeeded')).operators[0].warnings).toBeUndefined()
+  expect(await serving(name)).toBe(3)
+})
+
+test('without a champion, a rollback leaves neither the canary nor a champion in the way', async () => {
+  const name = await aModel()
+  for (const _ of [1, 2]) await deploy(name, churn(0.9))
+  await site.call('PUT', `models/${name}/traffic?now=true`, { canary: { version: 2, percent: 10 } })
+  const third = await deploy(name, churn(0.9))
+  expect((await site.call('GET', `models/${name}/route`)).rollback_version).toBe(1)
+  expect(await rollBack(name)).toMatchObject({ canary: null, aliases: { candidate: 1 } })
+  expect(await serving(name)).toBe(1)
+  expect((await site.call('GET', `runs/${third.id}`)).held_versions).toBeUndefined()
+  await expect(rollBack(name)).rejects.toThrow(/promote .* --version/)
+  await deploy(name, churn(0.9))
+  expect(await serving(name)).toBe(4)
+})
+
+test('in any order of trainings and rollbacks, the versions that served form a stack', async () => {
+  const steps = fc.array(fc.constantFrom('candidate', 'candidate', 'champion', 'declined', 'back', 'back'), {
+    minLength: 8,
+    maxLength: 8,
+  })
+  for (const actions of fc.sample(steps, { seed: 96, numRuns: 6 })) {
+    const name = await aModel()
+    await deploy(name, cost(10))
+    const served = [1]
+    let [latest, hasChampion] = [1, false]
+    for (const action of actions) {
+      if (action === 'back') {
+        if (served.length === 1) await expect(rollBack(name)).rejects.toThrow('CONFLICT_MODEL_NO_PREVIOUS')
+        else await rollBack(name).then(() => served.pop())
+      } else if (action === 'declined') {
+        await deploy(name, churn(0.9, { alias: 'champion' }), { asks: true })
+        latest++
+      } else {
+        await deploy(name, cost(10, { alias: action }))
+        latest++
+        if (action === 'champion' || !hasChampion) served.push(latest)
+        hasChampion ||= action === 'champion'
+      }
+      expect(await serving(name), actions.join()).toBe(served.at(-1))
+    }
+  }
+})

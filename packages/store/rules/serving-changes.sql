@@ -1,0 +1,141 @@
+-- Which version of a model serves, and what its callers would lose if another took its place.
+
+-- A held version serves only as the champion, or if the migration "held_versions" found it serving. Without a champion, a
+-- canary or shadow keeps to its share for as long as another version can answer the rest.
+CREATE FUNCTION find_serving_version(p_name text) RETURNS int
+LANGUAGE plpgsql STABLE
+SET enable_seqscan = off
+SET enable_sort = off
+SET jit = off
+AS $$
+BEGIN
+	RETURN coalesce(
+		(SELECT a.version FROM model_aliases a WHERE a.name = p_name AND a.alias = 'champion'),
+		(SELECT v.version FROM model_versions v WHERE v.name = p_name AND v.archived_at IS NULL AND v.deployment -> 'held' IS NULL
+			AND v.version <> ALL (ARRAY(SELECT t.version FROM model_traffic t WHERE t.name = p_name))
+			ORDER BY v.version DESC LIMIT 1),
+		(SELECT v.version FROM model_versions v WHERE v.name = p_name AND v.archived_at IS NULL AND v.deployment -> 'held' IS NULL
+			ORDER BY v.version DESC LIMIT 1),
+		(SELECT v.version FROM model_versions v WHERE v.name = p_name AND v.archived_at IS NULL
+			AND v.deployment -> 'held' -> 'serves' IS NOT NULL ORDER BY v.version DESC LIMIT 1)
+	);
+END
+$$;
+
+-- What a deployment predicts. Imports and the versions of release 0.5 record neither "target" nor "task".
+CREATE FUNCTION read_model_purpose(p_deployment jsonb, OUT target text, OUT task text)
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT t.target, coalesce(regexp_replace(p_deployment ->> 'task', '^.*_', ''), CASE
+		WHEN jsonb_typeof(p_deployment -> 'classes') = 'array' THEN 'classification' WHEN t.target IS NOT NULL THEN 'regression'
+	END)
+	FROM (SELECT coalesce(p_deployment ->> 'target', p_deployment #>> '{params,y_col}') AS target) t
+$$;
+
+-- A held-out score, its squared standard error, and its first three digits. Users' code reports metrics too, so no value may
+-- raise an error here. A score without a number of rows is taken to rest on 100.
+CREATE FUNCTION read_model_score(p_deployment jsonb, p_metric text, OUT score numeric, OUT variance numeric, OUT shown numeric)
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT s.score, CASE p_metric
+		WHEN 'auc' THEN greatest(s.score * (1 - s.score), 0) / greatest(coalesce(2 * least(s.positives, s.size - s.positives), s.size), 1)
+		WHEN 'accuracy' THEN greatest(s.score * (1 - s.score), 0) / s.size
+		ELSE s.score * s.score / s.size
+	END, trim_scale(round(s.score, greatest(2 - floor(log(greatest(abs(s.score), 1e-12)))::int, 0)))
+	FROM (
+		SELECT max(m.number) FILTER (WHERE m.name = p_metric) AS score, max(m.number) FILTER (WHERE m.name = 'positives') AS positives,
+			greatest(coalesce(max(m.number) FILTER (WHERE m.name = 'rows'), 100), 1) AS size
+		FROM (
+			SELECT name, CASE WHEN jsonb_typeof(p_deployment -> 'metrics' -> name) = 'number' THEN (p_deployment -> 'metrics' -> name)::numeric END AS number
+			FROM unnest(ARRAY[p_metric, 'positives', 'rows']) name
+		) m
+	) s
+$$;
+
+-- The warning for letting this version serve in place of the one that does, or null if callers would lose nothing.
+CREATE FUNCTION compare_with_serving(p_new model_versions) RETURNS jsonb
+LANGUAGE plpgsql STABLE
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_old model_versions;
+	v_was record;
+	v_is record;
+	v_metric text;
+	v_finding text;
+BEGIN
+	SELECT * INTO v_old FROM model_versions v WHERE v.name = p_new.name AND v.version = find_serving_version(p_new.name);
+	IF NOT FOUND OR v_old.version = p_new.version THEN
+		RETURN NULL;
+	END IF;
+	v_was := read_model_purpose(v_old.deployment);
+	v_is := read_model_purpose(p_new.deployment);
+	IF v_is.target <> v_was.target THEN
+		v_finding := format('predicts %s, but v%s predicts %s', to_jsonb(v_is.target), v_old.version, to_jsonb(v_was.target));
+	ELSIF v_is.task <> v_was.task THEN
+		v_finding := format('is a %s, but v%s is a %s', v_is.task, v_old.version, v_was.task);
+	ELSIF v_old.deployment #> '{classes,0}' IS NOT NULL AND p_new.deployment #> '{classes,0}' IS NOT NULL
+		AND NOT ARRAY(SELECT jsonb_array_elements(v_old.deployment -> 'classes')) && ARRAY(SELECT jsonb_array_elements(p_new.deployment -> 'classes'))
+	THEN
+		v_finding := format('answers with none of the labels of v%s', v_old.version);
+	END IF;
+	IF v_finding IS NOT NULL THEN
+		RETURN jsonb_build_object('code', 'target_changed', 'message', format('v%s %s', p_new.version, v_finding));
+	END IF;
+	-- The score of a leaking version is too good, and its cure must not count as worse.
+	IF jsonb_path_exists(v_old.deployment, '$.doubts[*].code ? (@ != "no_better_than_baseline" && @ != "similar_labels")') THEN
+		RETURN NULL;
+	END IF;
+	FOREACH v_metric IN ARRAY '{auc,accuracy,mae,rmse}'::text[] LOOP
+		v_was := read_model_score(v_old.deployment, v_metric);
+		v_is := read_model_score(p_new.deployment, v_metric);
+		CONTINUE WHEN v_was.score IS NULL OR v_is.score IS NULL;
+		-- The loss must exceed 2.5 standard errors. On many rows, it must also be large enough to matter.
+		EXIT WHEN (v_is.score - v_was.score) ^ 2 <= 6.25 * (v_was.variance + v_is.variance)
+			OR CASE WHEN v_metric IN ('mae', 'rmse') THEN v_is.score <= 1.05 * v_was.score ELSE v_is.score >= v_was.score - 0.01 END;
+		RETURN jsonb_build_object('code', 'worse_than_serving', 'message', format(
+			'v%s is clearly worse than v%s: its held-out %s is %s, against %s', p_new.version, v_old.version, v_metric,
+			v_is.shown, v_was.shown
+		));
+	END LOOP;
+	RETURN NULL;
+END
+$$;
+
+-- Warns of a version that takes the place of the serving one, and of one that has learnt nothing new. Returns true if the
+-- version must wait for the consent of the person who started its run. The caller holds the lock of the row in "models".
+CREATE FUNCTION review_model_version(p_new model_versions, p_is_held boolean) RETURNS boolean
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET enable_sort = off
+SET jit = off
+AS $$
+DECLARE
+	v_change jsonb;
+	v_waits boolean;
+	v_previous model_versions;
+	v_warnings jsonb := '[]';
+BEGIN
+	IF NOT p_is_held AND (p_new.alias = 'champion' OR NOT EXISTS (SELECT 1 FROM model_aliases a WHERE a.name = p_new.name AND a.alias = 'champion')) THEN
+		v_change := compare_with_serving(p_new);
+	END IF;
+	IF NOT coalesce(p_new.deployment -> 'silence', '[]') ? (v_change ->> 'code') THEN
+		SELECT r.inherited ? 'asksFirst' INTO v_waits FROM runs r WHERE r.id = p_new.run_id;
+		v_warnings := jsonb_build_array(v_change || jsonb_build_object('message', (v_change ->> 'message') || CASE WHEN v_waits THEN '' ELSE format(
+			'. It now serves; to go back: celeriac models rollback %s',
+			CASE WHEN p_new.name ~ '^[A-Za-z0-9_./-]+$' THEN p_new.name ELSE '''' || replace(p_new.name, '''', '''\''''') || '''' END
+		) END));
+	END IF;
+	SELECT * INTO v_previous FROM model_versions v WHERE v.name = p_new.name ORDER BY v.version DESC LIMIT 1;
+	IF v_change ->> 'code' IS DISTINCT FROM 'target_changed' AND (
+		p_new.deployment ->> 'rows_hash' = v_previous.deployment ->> 'rows_hash' OR p_new.deployment ->> 'data_hash' = v_previous.deployment ->> 'data_hash'
+	) THEN
+		v_warnings := v_warnings || jsonb_build_object('code', 'same_rows', 'message', format(
+			'v%s was trained on exactly the rows of v%s', p_new.version, v_previous.version
+		));
+	END IF;
+	UPDATE operator_tasks t SET result = jsonb_set(t.result, '{warnings}', coalesce(t.result -> 'warnings', '[]') || v_warnings)
+	WHERE v_warnings <> '[]' AND t.run_id = p_new.run_id AND t.ordinal = p_new.operator_ordinal AND t.attempt = p_new.attempt;
+	RETURN coalesce(v_waits, false);
+END
+$$;
