@@ -87,6 +87,11 @@ export const trainBodySchema = named(
       .max(10_000)
       .optional()
       .describe('Columns to learn from. Default: all but the target (for clustering, all numeric columns).'),
+    exclude: z
+      .array(columnNameSchema)
+      .max(10_000)
+      .optional()
+      .describe('Columns to leave out of the features.'),
     transforms: z
       .union([z.literal('auto'), z.array(transformSchema).max(10)], {
         error: `must be "auto" or a list of steps: ${trainTransforms.join(', ')}`,

@@ -151,6 +151,8 @@ function learnt(
     body.features ?? (Array.isArray(listed) ? listed.filter((one) => typeof one === 'string') : null)
   if (target !== null && named !== null && named.includes(target))
     report('contradiction', 'features', `the target ${JSON.stringify(target)} is among the features`)
+  if (target !== null && body.exclude?.includes(target) === true)
+    report('contradiction', 'exclude', 'the target cannot be excluded, and is never a feature')
   if (target !== null && target === group)
     report('contradiction', 'group_col', 'the target cannot be the group column')
   if (group !== null && named?.includes(group) === true)
@@ -162,11 +164,18 @@ function learnt(
     warn('columns_left_out', 'features', `not used as features: ${leftOut}; to choose otherwise, ${advice}`)
   }
   // A column that only tells the parts apart must not be learnt from.
-  const apart = namesIn([split !== null && 'column' in split ? split.column : null, group, time, ...indexes])
+  const { exclude = [] } = body
+  const apart = namesIn([
+    split !== null && 'column' in split ? split.column : null,
+    group,
+    time,
+    ...indexes,
+    ...exclude,
+  ])
   const others = new Set([...apart, target, given['weight_col']])
   const features =
     named !== null || apart.length === 0 || columns === null
-      ? (named?.filter((name) => name !== group) ?? null)
+      ? (named?.filter((name) => name !== group && !exclude.includes(name)) ?? null)
       : columns
           .filter((column) => !others.has(column.name) && (isSupervised || isNumeric(column)))
           .map(({ name }) => name)

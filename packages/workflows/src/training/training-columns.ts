@@ -34,6 +34,7 @@ export function checkColumns(
   }
   if (target !== null) check(target, body.target === undefined ? 'params.y_col' : 'target', false)
   for (const [index, name] of (body.features ?? []).entries()) check(name, `features.${index}`, true)
+  for (const [index, name] of (body.exclude ?? []).entries()) check(name, `exclude.${index}`, false)
   if (split !== null && 'column' in split) check(split.column, 'split.column', false)
   if (split !== null && 'test' in split) check(split.stratify, 'split.stratify', false)
   check(group, body.group_col === undefined ? 'params.group_col' : 'group_col', false)
