@@ -13,6 +13,8 @@ VERDICTS: Final = (
     "no_better_than_baseline",
     "leaking_feature",
     "similar_labels",
+    "target_changed",
+    "worse_than_serving",
     "join_matched_nothing",
     "join_keys_differ",
     "join_repeats_rows",

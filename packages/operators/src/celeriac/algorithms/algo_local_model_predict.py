@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
+from ..artifacts.lineage import is_held_out
 from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.partial_reads import READ_ROWS
 from ..artifacts.transforms import read_transform
@@ -85,7 +86,7 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
         raise
     pa.default_memory_pool().release_unused()
     warn_of_missing_features(ctx, features.inputs, model.sidecar)
-    inputs.warnings.report(ctx, source.rows)
+    inputs.warnings.report(ctx, source.rows, is_held_out=is_held_out(source.sidecar, model.sidecar))
     chain = [step.transform for step in features.steps]
     warn_of_lost_categories(ctx, source, model, chain)
     outside = OutsideFiles(read_outside_files(model.uri, model.sidecar))

@@ -96,6 +96,12 @@ def overlap(a: Rows, b: Rows) -> bool:
     return first is not None and second is not None and first["of"] == second["of"] and first != second
 
 
+def is_held_out(table: Sidecar, model: Sidecar) -> bool:
+    """Whether the table and the model's training rows were cut from the same table."""
+    trained = [step["rows"]["within"] for step in steps_of(model) if step["kind"] == "model"]
+    return any(not set(rows_of(table)["within"][1:]).isdisjoint(within) for within in trained)
+
+
 def table_lineage(operator: str, tables: Sequence[Sidecar], names: Sequence[str], steps: list[Step]) -> Sidecar:
     """The lineage of a table with the columns `names` that an operator makes of `tables`."""
     if not tables:

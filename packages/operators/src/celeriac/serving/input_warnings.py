@@ -60,9 +60,9 @@ class InputWarnings:
                 times = written[name].filter(typed[name].is_valid())
                 self._counts["time_zone"][name] += _count_other_offsets(times, observed["zone"])
 
-    def report(self, ctx: Context, rows: int) -> None:
+    def report(self, ctx: Context, rows: int, *, is_held_out: bool = False) -> None:
         """Raises InvalidInput if there is a finding and the version is strict."""
-        messages = self.unknown.report(ctx, rows)
+        messages = self.unknown.report(ctx, rows, is_held_out=is_held_out)
         for code, counts in self._counts.items():
             if columns := [f'"{name}" in {count} of {rows} rows' for name, count in counts.most_common() if count]:
                 more = f" and {len(columns) - SHOWN} more columns" if len(columns) > SHOWN else ""

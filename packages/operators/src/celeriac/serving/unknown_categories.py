@@ -79,12 +79,14 @@ class UnknownCategories:
             if len(examples) < SHOWN:
                 examples.update(dict.fromkeys(unknown.unique()[:SHOWN].to_pylist()))
 
-    def report(self, ctx: Context, rows: int) -> list[str]:
-        """Returns the messages of the warnings that it gave."""
+    def report(self, ctx: Context, rows: int, *, is_held_out: bool = False) -> list[str]:
+        """Returns the messages of the warnings that it gave. Any split leaves some rare categories out of training."""
         totals = sorted((-max(counts.values()), name) for name, counts in self._counts.items())
         if not totals:
             return []
         ctx.metric("unknown_categories", -sum(count for count, _ in totals))
+        if is_held_out and -totals[0][0] < rows / 2:
+            return []
         columns = [f'"{name}" in {-count} of {rows} rows ({_quote(self._examples[name])})' for count, name in totals]
         more = f" and {len(columns) - SHOWN} more columns" if len(columns) > SHOWN else ""
         message = (
