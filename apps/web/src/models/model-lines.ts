@@ -10,8 +10,16 @@ export interface ModelLine {
   readonly versions: number
 }
 
-const holdOf = ({ deployment }: Pick<ModelView, 'deployment'>) =>
-  deployment['held'] as { readonly reason?: string; readonly serves?: true } | null | undefined
+interface Hold {
+  readonly reason?: string
+  readonly alias?: string | null
+  readonly serves?: true
+  readonly needs_consent?: true
+  readonly rolled_back?: true
+}
+
+export const holdOf = ({ deployment }: Pick<ModelView, 'deployment'>) =>
+  deployment['held'] as Hold | null | undefined
 
 /** The same rule as the server's: the champion, else the newest that is neither archived nor held, else one that served before an upgrade. */
 const servingOf = (versions: readonly ModelView[]): ModelView | null =>
@@ -49,4 +57,4 @@ export const isFromTrial = ({ deployment }: Pick<ModelView, 'deployment'>): bool
   holdOf({ deployment })?.reason === 'draft'
 
 export const isHeldForDoubt = (model: Pick<ModelView, 'deployment' | 'aliases'>): boolean =>
-  holdOf(model)?.reason === 'doubtful' && model.aliases.length === 0
+  holdOf(model)?.reason === 'doubtful' && holdOf(model)?.rolled_back !== true && model.aliases.length === 0

@@ -14,6 +14,7 @@ import { deployedText } from '../../models/model-lines.ts'
 import { Tag } from '../../ui/tag.tsx'
 import { isKnownMeasure, measuresOf } from '../../report/measures.ts'
 import { PositiveLabel } from '../../report/positive-label.tsx'
+import { Warnings } from '../../run/warnings.tsx'
 import { Note } from '../../ui/fault.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
@@ -53,6 +54,7 @@ export function VersionDiff(move: Move) {
         <Loaded from={after}>
           {(next) => (
             <Stack>
+              <Warnings warnings={next.against_serving && [next.against_serving]} />
               <SignatureDiff before={old} after={next} />
               <MetricsDiff before={old} after={next} />
             </Stack>

@@ -7,6 +7,7 @@ import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
 import { refresh } from '../../api/queries.ts'
 import { useSession } from '../../api/session.ts'
+import { askFirstHeaders, ConsentButton } from '../../models/consent-button.tsx'
 import { fieldFaults } from '../../training/field-faults.ts'
 import { LinkButton } from '../../ui/link-button.tsx'
 import { Progress } from '../../ui/progress.tsx'
@@ -78,6 +79,7 @@ export function RegisterDialog({ model = '', onClose }: RegisterDialogProps) {
     try {
       const { task_id: id } = await api.importModel(name.trim(), await packModel(files), toQuery(options), {
         signal: sending.current.signal,
+        headers: askFirstHeaders,
         onProgress: ({ sent: done, total = 0 }) => setShare(total && done / total),
       })
       setSent({ id, name: name.trim() })
@@ -156,6 +158,11 @@ export function RegisterDialog({ model = '', onClose }: RegisterDialogProps) {
         {share !== null && <Progress label={t('register.sending')} share={share} />}
         <Fault error={faults.rest ?? taskError} />
         {sent !== null && task !== undefined && <TaskProgress task={task} />}
+        {task?.result?.model && (
+          <Row>
+            <ConsentButton {...task.result.model} />
+          </Row>
+        )}
         <div ref={outcome} />
       </Stack>
     </Dialog>

@@ -12,6 +12,7 @@ import {
   XCircle,
 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
+import { ConsentButton } from '../../models/consent-button.tsx'
 import { RunAgainButton } from '../../run/again/run-again-button.tsx'
 import { valueText } from '../../run/parameters.ts'
 import { countStates, findFirstFailure, isFinalRun } from '../../run/run-changes.ts'
@@ -96,9 +97,10 @@ export function RunFacts({ run, choose }: RunFactsProps) {
       {run.replaced_datasets !== undefined && isFinalRun(run.state) && (
         <RunAgainButton runId={run.id} label={t('again.currentData')} wantsCurrentData />
       )}
-      {run.held_versions?.map(({ model, version, reason }) => (
+      {run.held_versions?.map(({ model, version, reason, needs_consent: isAsked }) => (
         <span key={`${model}/${version}`}>
           {t('origin.held', { model, version, reason: t(`origin.reasons.${reason}`) })}
+          {isAsked && <ConsentButton name={model} version={version} />}
         </span>
       ))}
       {run.context !== undefined && <RunContext {...run.context} />}

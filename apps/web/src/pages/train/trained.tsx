@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { LinkButton } from '../../ui/link-button.tsx'
+import { ConsentButton } from '../../models/consent-button.tsx'
 import { isHeldForDoubt } from '../../models/model-lines.ts'
 import { Measures } from '../../report/measure-list.tsx'
 import { ImportantColumns, Ranking } from '../../report/ranking.tsx'
@@ -47,6 +48,11 @@ export function Trained({ task: { run_id: run, result }, onLeaveOut }: TrainedPr
         )}
         {model !== null && version !== undefined && isHeldForDoubt(version) && (
           <Note tone="warn">{t('doubt.held', model)}</Note>
+        )}
+        {model !== null && (
+          <Row>
+            <ConsentButton {...model} />
+          </Row>
         )}
         <Measures positive={result?.positive_label} metrics={result?.metrics ?? {}} />
         {model !== null && (

@@ -5,6 +5,7 @@ import { useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, type ApiError } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
+import { askFirstHeaders } from '../../models/consent-button.tsx'
 import { areValidOptions, noRunOptions, optionsToSend, RunOptionFields, tagNewRun } from '../run-options.tsx'
 import { DueField, dueToSend } from './due-field.tsx'
 import { useRunKey } from './run-key.ts'
@@ -42,7 +43,10 @@ export function useStartRun(): RunStarter {
   const [due, setDue] = useState('')
   const submit = useChange(
     async ({ dag, body }: { readonly dag: string; readonly body: BodyOf<'runDag'> }) => {
-      const run = await api.runDag(dag, body, { idempotencyKey: runKey.of([dag, body]) })
+      const run = await api.runDag(dag, body, {
+        idempotencyKey: runKey.of([dag, body]),
+        headers: askFirstHeaders,
+      })
       await tagNewRun(run.id, options)
       return run
     },
