@@ -13,6 +13,8 @@ export interface Cli {
   readonly signal: () => AbortSignal
   /** The command's verdict; `ok` unless it says otherwise. */
   readonly end: (reason: ExitReason) => void
+  /** Runs `cleanUp` when the command has ended, also after a fault. */
+  readonly defer: (cleanUp: () => Promise<unknown>) => void
 }
 
 export type AddCommands = (program: Command, cli: Cli) => void

@@ -24,7 +24,12 @@ const silentIo: Io = {
   columns: 100,
   rows: 40,
 }
-const program = await buildProgram({ io: silentIo, signal: () => AbortSignal.abort(), end: () => {} })
+const program = await buildProgram({
+  io: silentIo,
+  signal: () => AbortSignal.abort(),
+  end: () => {},
+  defer: () => {},
+})
 for (const top of program.commands)
   for (const [name, command] of [[top.name(), top] as const, ...commandsOf(top, `${top.name()} `)]) {
     if (!(command instanceof CliCommand)) throw new Error(`declare celeriac ${name} with defineCommand`)

@@ -7,6 +7,8 @@ import { SettingOption } from './setting-options.ts'
 
 export interface CommandTraits {
   /** The heading in `celeriac --help-all`. A subcommand is in the group of its parent. */
+  /** It works, but the help leaves it out, because another command has taken its place. */
+  readonly hidden?: boolean
   readonly group?: 'Services' | 'Runs' | 'Data and models' | 'Fleet' | 'Accounts' | 'Tasks' | 'Maintenance'
   /** The schema of the document that `--json` prints. It is given by name, so that the command does not load it. */
   readonly json?: SchemaName
@@ -89,7 +91,7 @@ export function defineCommand(parent: Command, name: string, traits: CommandTrai
   if (traits.group !== undefined) command.helpGroup(`${traits.group}:`)
   if ((traits.json ?? traits.jsonLines) !== undefined)
     command.option('--json', 'machine-readable output: see docs/reference/json-output.md')
-  parent.addCommand(command)
+  parent.addCommand(command, { hidden: traits.hidden === true })
   return command
 }
 

@@ -27,8 +27,10 @@ export async function runCommandLine(
   const { interrupt } = context
   const io = legibleIo(context.io)
   let reason: ExitReason = 'ok'
+  const cleanUps: (() => Promise<unknown>)[] = []
   const cli: Cli = {
     io,
+    defer: (cleanUp) => void cleanUps.push(cleanUp),
     signal: interrupt.signal,
     end: (verdict) => {
       reason = verdict
@@ -49,6 +51,8 @@ export async function runCommandLine(
     const fault = toFault(thrown)
     report(fault, io, args.includes('--json'))
     return exitCodes[fault.reason].code
+  } finally {
+    for (const cleanUp of cleanUps) await cleanUp()
   }
 }
 
@@ -87,7 +91,7 @@ export const isThere = ({ commands }: Command, name: string | undefined): boolea
 
 const firstSteps: readonly string[] = [
   'celeriac train members.csv --target renewed --deploy renew',
-  'celeriac predict renew --file new.csv',
+  'celeriac predict renew new.csv',
 ]
 const moreHelp = 'celeriac <command> --help shows options and examples'
 
@@ -137,6 +141,8 @@ function report(fault: CliFault, io: Io, asJson: boolean): void {
   )
   for (const line of problemLines(unsaid, fault.file, io)) io.err(line)
   for (const line of rowProblemLines(fault.details['fields'])) io.err(line)
+  // This summary covers every problem of a request, and would only contradict the exact ones above.
+  if (fault.code === 'VALIDATION_TRAINING_INVALID' && unsaid.length > 0) return
   io.err(`${io.paint('red', 'error')}: ${fault.message}${fault.code === null ? '' : ` (${fault.code})`}`)
   const details = Object.entries(fault.details).filter(([, value]) => typeof value !== 'object')
   if (fault.problems.length === 0 && details.length > 0)

@@ -1,15 +1,17 @@
-/** Lets `train`, `predict` and `run` work with nothing running. `services/on-demand.ts` is the other side. */
+/** Lets `train`, `predict`, `run` and `models` work with nothing running. `services/on-demand.ts` is the other side. */
 import type { Client } from '@celeriac/client'
+import { isFinalRunState } from '@celeriac/core'
 import { systemName } from '@celeriac/runtime/system'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cli, RemoteFlags } from '../cli.ts'
-import { CliFault } from '../cli-fault.ts'
+import { CliFault, toFault } from '../cli-fault.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { findProject, namedTarget, type TargetFlags } from '../project/targets.ts'
 import { connect, connectTo, findLogin } from './connect.ts'
 import { findRunningServer, needsManualStart, startTurnPath } from './installation.ts'
 import { placeOf, type Place } from './place.ts'
+import { isTyped } from './read-secret.ts'
 
 /** `celeriac standalone` serves a single command when its process has this name. */
 export const onDemandName = 'celeriac-on-demand'
@@ -40,24 +42,54 @@ export async function withPlatform<T>(
     throw new CliFault('unavailable', `no server is configured, and no ${place.dataDir} was found`, {
       hint: 'run this in the folder where you trained the model, or name a server with --server or CELERIAC_SERVER',
     })
-  const { server, isOnDemand, stop } = await launchPlatform(place.dataDir, flags)
+  const { client, isOnDemand } = await startPlatform(place, flags, cli)
   try {
-    const client = await connectTo({ ...place, server })
-    if (isOnDemand && flags.json !== true) {
-      const { items } = await client.listRuns({ state: 'running', limit: 5 })
-      for (const run of items)
-        cli.io.err(`the unfinished run ${run.id} of ${run.dag_name} continues until this command ends`)
-    }
     return await work(client, isOnDemand)
   } catch (cause) {
     if (!isOnDemand || !(cause instanceof CliFault) || cause.reason !== 'interrupted') throw cause
+    const runId = cause.details['run_id']
+    // Otherwise the next command would finish the run, and it might replace a model that nobody wants replaced.
+    if (typeof runId === 'string' && (isTyped() || process.stderr.isTTY))
+      throw new CliFault('interrupted', await cancelRun(client, runId), { cause })
     throw new CliFault('interrupted', 'interrupted; the run continues when the platform next starts', {
       hint: 'to finish it, run `celeriac standalone`; `celeriac cancel latest` in a second terminal then stops it',
       cause,
     })
-  } finally {
-    await stop()
   }
+}
+
+/** For short commands that start no run. Without an installation here, it connects as every other command does. */
+export async function connectOrStart(flags: RemoteFlags, cli: Cli): Promise<Client> {
+  const place = await placeOf(flags)
+  const isStopped = existsSync(join(place.dataDir, 'pglite')) && (await needsStart(place, {}))
+  return isStopped ? (await startPlatform(place, flags, cli)).client : connect(flags)
+}
+
+/** The platform stops when the command ends. */
+async function startPlatform(
+  place: Place,
+  flags: RemoteFlags,
+  cli: Cli,
+): Promise<{ readonly client: Client; readonly isOnDemand: boolean }> {
+  const { server, isOnDemand, stop } = await launchPlatform(place.dataDir, flags)
+  cli.defer(stop)
+  const client = await connectTo({ ...place, server })
+  if (isOnDemand && flags.json !== true) {
+    const { items } = await client.listRuns({ state: 'running', limit: 5 })
+    for (const run of items)
+      cli.io.err(`the unfinished run ${run.id} of ${run.dag_name} continues until this command ends`)
+  }
+  return { client, isOnDemand }
+}
+
+/** A cancellation is a message, which the platform loses if it stops first. So this waits for the run to end. */
+async function cancelRun(client: Client, runId: string): Promise<string> {
+  await client.cancelRun(runId).catch((error: unknown) => {
+    if (toFault(error).reason !== 'conflict') throw error
+  })
+  let state = ''
+  for await (const run of client.followRun(runId)) if (isFinalRunState((state = run.state))) break
+  return state === 'cancelled' ? 'interrupted; the run is cancelled' : `interrupted, but the run has ${state}`
 }
 
 export async function needsStart(place: Place, options: StartOptions): Promise<boolean> {

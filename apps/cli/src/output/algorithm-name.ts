@@ -13,6 +13,10 @@ export function readPlainName(algoName: string): string {
   return manifest.plain_name ?? algoName.replace(/^algo_local_/, '')
 }
 
+/** Workers and servers name built-in algorithms in full. A name in quotes is the user's own text, and stays. */
+export const usePlainNames = (message: string): string =>
+  message.replaceAll(/(?<![\w"'/.])algo_(?:local|dc)_\w+/g, readPlainName)
+
 /** `nameOf` gives an algorithm or a Celery task. Thousands of rows share a few names, so each is read once. */
 export function algorithmColumn<Row>(nameOf: (row: Row) => string): Column<Row> {
   const known = new Map<string, string>()

@@ -92,8 +92,8 @@ const holdTexts = {
 
 /** Explains each model version that the run registered without changing what is served. */
 export const heldVersionLines = ({ held_versions: held = [] }: RunView): string[] =>
-  held.map(({ model, version, alias, reason }) =>
+  held.map(({ model, version, alias, reason, needs_consent: isRefused }) =>
     legible(
-      `model ${model} v${version} ${alias === null ? 'is not served by default' : `did not become ${alias}`}, because ${holdTexts[reason]}; to serve it: celeriac models promote ${model} --version ${version}`,
+      `model ${model} v${version} ${alias === null ? 'is not served by default' : `did not become ${alias}`}, because ${isRefused ? 'nobody has agreed to the change' : holdTexts[reason]}; to serve it: celeriac models promote ${shellWord(model)} --version ${version}`,
     ),
   )

@@ -64,6 +64,33 @@ export function metricsTable(run: RunView, io: TableRoom): string {
   return [table, ...(sentences.length > 0 ? ['', ...sentences] : [])].join('\n')
 }
 
+/** The metrics that a person who has never seen them can act on. `--json` and the console have the others. */
+export const metricMeanings: Readonly<Record<string, string>> = {
+  auc: 'how well it ranks rows: 0.5 is chance, 1 is perfect',
+  accuracy: 'share of right answers',
+  precision: 'share of the predicted cases that are real',
+  recall: 'share of the real cases that it finds',
+  rmse: 'error that weighs large misses more',
+  mae: 'average error, in the unit of the target',
+  r2: 'share of the variance that it explains',
+}
+
+/** The evaluation of a training, with each metric explained. A training without one gets the usual table. */
+export function trainingMetricsTable(run: RunView, io: TableRoom): string {
+  const { metrics = {}, values } = run.operators.find(({ id }) => id === 'evaluate') ?? {}
+  const table = renderTable<string>(
+    [
+      { title: 'metric', value: (name) => name },
+      { title: 'score', align: 'right', value: (name) => numberText(metrics[name], false) },
+      { title: '', value: (name) => metricMeanings[name] ?? '', isOptional: true },
+    ],
+    Object.keys(metricMeanings).filter((name) => name in metrics),
+    io,
+  )
+  const sentence = baselineSentence(metrics, values?.['baseline_label'])
+  return table === '' ? metricsTable(run, io) : [table, ...(sentence === null ? [] : [sentence])].join('\n')
+}
+
 interface Metric {
   readonly name: string
   readonly isCount: boolean

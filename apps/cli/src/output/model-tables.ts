@@ -5,10 +5,12 @@ import type {
   ModelView,
   SignatureColumn,
 } from '@celeriac/contracts'
+import { isMapping } from '@celeriac/core'
 import type { Io } from '../io.ts'
-import { readPlainName } from './algorithm-name.ts'
+import { readPlainName, usePlainNames } from './algorithm-name.ts'
 import { localTime } from './duration.ts'
-import { oneLine } from './legible.ts'
+import { legible, oneLine } from './legible.ts'
+import { metricMeanings } from './metrics-table.ts'
 import { describeImportance } from './ranking-lines.ts'
 import { renderTable } from './table.ts'
 import { teamColumn } from './team-column.ts'
@@ -21,9 +23,21 @@ const textOf = (value: unknown): string =>
 
 /** A draft stays marked. Other versions that were held back are marked until they get an alias. */
 function holdMark({ deployment, aliases }: ModelView): string {
-  const reason = (deployment['held'] as { readonly reason?: string } | null | undefined)?.reason
+  const { reason, rolled_back: isRolledBack } = isMapping(deployment['held']) ? deployment['held'] : {}
+  if (isRolledBack === true && aliases.length === 0) return ' (rolled back)'
   if (reason === 'draft') return ' (draft)'
   return reason === undefined || aliases.length > 0 ? '' : ' (held)'
+}
+
+/** Versions of release 0.5 have it only among the parameters. */
+const targetOf = ({ deployment: { target, params } }: ModelView): string =>
+  oneLine(textOf(target ?? (isMapping(params) ? params['y_col'] : null)))
+
+/** The main metrics, or those of the user's own code. `--json` has them all. */
+function pickMetrics({ metrics }: ModelView, most: number): Record<string, unknown> {
+  const main = Object.keys(metricMeanings).filter((name) => name in metrics)
+  const names = main.length > 0 || most === 1 ? main : Object.keys(metrics)
+  return Object.fromEntries(names.slice(0, most).map((name) => [name, metrics[name]]))
 }
 
 /** '' when there are none. */
@@ -42,8 +56,11 @@ export const modelTable = (models: readonly ModelView[], io: Io): string =>
         value: ({ aliases, archived_at }) => (archived_at === null ? aliases.join(', ') : '(archived)'),
         shrinksTo: 8,
       },
+      { title: 'predicts', value: targetOf, shrinksTo: 8 },
+      { title: 'score', value: (model) => pairs(pickMetrics(model, 1), 4), shrinksTo: 10 },
       {
         title: 'served by',
+        isOptional: true,
         value: (model) =>
           runtimeOf(model) + (model.serving_check?.status === 'mismatch' ? ' (mismatch)' : ''),
       },
@@ -75,15 +92,20 @@ export function modelLines(model: ModelView): readonly string[] {
     ],
     ['by', `operator ${model.operator_id} of run ${model.run_id}, attempt ${model.attempt}`],
     ...(model.commit === undefined ? [] : [['commit', model.commit] as const]),
+    ['predicts', targetOf(model)],
     ['algorithm', readPlainName(textOf(deployment['algorithm']))],
     ['parameters', pairs(deployment['params'])],
     ['threshold', textOf(model.threshold)],
-    ['metrics', pairs(model.metrics)],
-    ...(model.doubts ?? []).map(({ message }) => ['doubt', oneLine(message)] as const),
+    ['metrics', pairs(pickMetrics(model, 8))],
+    ...(model.doubts ?? []).map(({ message }) => ['doubt', oneLine(usePlainNames(message))] as const),
     ['relies on', describeImportance(model.important_columns ?? [])],
     ['data', textOf(deployment['data_hash'])],
     ['libraries', pairs(deployment['library_versions'])],
     ['inputs', inputsOf(model.signature)],
+    [
+      'request',
+      `POST /api/v1/models/${encodeURIComponent(model.name)}/predict {"rows": [{INPUT: VALUE, …}]}`,
+    ],
     ['served by', servingText(model)],
     ...servingCheckFacts(model),
     ['files', model.uri],
@@ -98,7 +120,10 @@ function servingCheckFacts({ serving_check: check }: ModelView): (readonly [stri
     warning: 'warning, not every step is served',
     mismatch: 'mismatch, raw rows get other scores than in the DAG',
   }[check.status]
-  return [['check', summary], ...check.findings.map(({ message }) => ['', oneLine(message)] as const)]
+  return [
+    ['check', summary],
+    ...check.findings.map(({ message }) => ['', oneLine(usePlainNames(message))] as const),
+  ]
 }
 
 function servingText(model: ModelView): string {
@@ -140,20 +165,19 @@ function describeInput({
     facts.push(
       `one of ${categories.length > mostCategories ? `${categories.length} categories` : oneLine(JSON.stringify(categories))}`,
     )
-  return `${name} (${facts.join(', ')})`
+  return `${legible(name)} (${facts.join(', ')})`
 }
 
-function pairs(value: unknown): string {
+function pairs(value: unknown, digits = 6): string {
   if (typeof value !== 'object' || value === null) return ''
   return Object.entries(value)
     .filter(([, inner]) => inner !== null)
-    .map(([key, inner]) => `${key} ${valueText(inner)}`)
+    .map(([key, inner]) => legible(`${key} ${valueText(inner, digits)}`))
     .join(', ')
 }
 
-/** Numbers to six digits. */
-function valueText(value: unknown): string {
-  if (typeof value === 'number') return String(Number(value.toPrecision(6)))
+function valueText(value: unknown, digits: number): string {
+  if (typeof value === 'number') return String(Number(value.toPrecision(digits)))
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 

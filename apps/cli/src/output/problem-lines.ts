@@ -1,6 +1,7 @@
 import type { ProblemView } from '@celeriac/contracts'
 import { z } from 'zod'
 import type { Io } from '../io.ts'
+import { usePlainNames } from './algorithm-name.ts'
 import { legible } from './legible.ts'
 
 /** Problems as compilers print them, so that editors can jump to them: `file:line:column: error code: message`. */
@@ -14,7 +15,9 @@ export const problemLines = (
       .filter((part) => part !== null && part !== '')
       .join(':')
     const severity = io.paint(problem.severity === 'error' ? 'red' : 'yellow', problem.severity)
-    const head = `${place === '' ? '' : `${place}: `}${severity} ${io.paint('dim', problem.code)}: ${problem.message}`
+    // The problems of a document use the names that it uses.
+    const message = place === '' ? usePlainNames(problem.message) : problem.message
+    const head = `${place === '' ? '' : `${place}: `}${severity} ${io.paint('dim', problem.code)}: ${message}`
     const more = [problem.path === '' ? '' : `at ${legible(problem.path)}`, adviceOf(problem)].filter(
       (part) => part !== '',
     )

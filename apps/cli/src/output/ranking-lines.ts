@@ -1,5 +1,6 @@
 import type { RankingView } from '@celeriac/contracts/http'
-import { oneLine } from './legible.ts'
+import { usePlainNames } from './algorithm-name.ts'
+import { legible, oneLine } from './legible.ts'
 import { renderTable, type TableRoom } from './table.ts'
 
 const standings = {
@@ -14,7 +15,7 @@ const formatScore = (value: number | null): string =>
   value === null ? '' : value !== 0 && Math.abs(value) < 1e-4 ? value.toExponential(2) : value.toFixed(4)
 
 export const describeImportance = (columns: RankingView['important_columns']): string =>
-  columns.map(({ column, share }) => `${oneLine(column)} ${Math.round(share * 100)} %`).join(', ')
+  columns.map(({ column, share }) => `${legible(column)} ${Math.round(share * 100)} %`).join(', ')
 
 export function* rankingLines(
   { metric, folds, entries, important_columns: columns }: RankingView,
@@ -32,6 +33,6 @@ export function* rankingLines(
     io,
   )
   for (const { algorithm, error } of entries)
-    if (error !== undefined) yield oneLine(`${algorithm} failed: ${error}`)
+    if (error !== undefined) yield oneLine(`${algorithm} failed: ${usePlainNames(error)}`)
   if (columns.length > 0) yield `columns that matter: ${describeImportance(columns)}`
 }

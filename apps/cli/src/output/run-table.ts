@@ -1,7 +1,7 @@
 import type { OperatorTaskView, RunSummaryView, RunView } from '@celeriac/contracts'
 import { exactEntries, stringifyExact, type JsonObject } from '@celeriac/core'
 import type { Io } from '../io.ts'
-import { algorithmColumn } from './algorithm-name.ts'
+import { algorithmColumn, usePlainNames } from './algorithm-name.ts'
 import { attemptText, elapsedText, localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
 import { signColumn, stateColumn, stateSign, stateStyle } from './state-style.ts'
@@ -48,6 +48,7 @@ export function runHeadline(
   run: RunSummaryView & Partial<Pick<RunView, 'submitted_by'>>,
   now: number,
   io: Pick<Io, 'paint'>,
+  isBrief = false,
 ): string {
   const state = io.paint(
     stateStyle(run.state),
@@ -55,7 +56,7 @@ export function runHeadline(
   )
   const took = elapsedText(run.started_at, run.finished_at, now)
   const by = run.submitted_by ?? ''
-  return `${run.id}  ${run.dag_name} ${describeVersion(run.dag_version)}  ${state}${took === '' ? '' : `  ${took}`}${by === '' ? '' : `  by ${by}`}`
+  return `${run.id}  ${run.dag_name}${isBrief ? '' : ` ${describeVersion(run.dag_version)}`}  ${state}${took === '' ? '' : `  ${took}`}${by === '' ? '' : `  by ${by}`}`
 }
 
 /** The interval that the run stands for, its values, the models that it loads and its trace, as far as it has any. */
@@ -105,7 +106,7 @@ const longestReturned = 200
 /** What there is to say about an operator beyond its state: its error, its progress, what it returned, why it was skipped. */
 export function noteOf(operator: OperatorTaskView): string {
   if (operator.error !== null && operator.state !== 'succeeded')
-    return oneLine(`${operator.error.code}: ${operator.error.message}`)
+    return oneLine(`${operator.error.code}: ${usePlainNames(operator.error.message)}`)
   if (operator.skipped !== null) return operator.skipped
   const waits = waitNote(operator)
   if (waits !== '') return waits
@@ -128,7 +129,7 @@ export const warningLine = (
   operator: string,
   { code, message }: { readonly code: string; readonly message: string },
   io: Pick<Io, 'paint'>,
-): string => `${io.paint('yellow', 'warning')} ${oneLine(`${operator}: ${code}: ${message}`)}`
+): string => `${io.paint('yellow', 'warning')} ${oneLine(`${operator}: ${code}: ${usePlainNames(message)}`)}`
 
 /** The warnings of a run, and its errors in full: code, message, and the operator's own traceback. */
 export function failureLines(run: RunView, io: Pick<Io, 'paint'>): string[] {
@@ -143,7 +144,7 @@ export function failureLines(run: RunView, io: Pick<Io, 'paint'>): string[] {
         /^TASK_INVALID_(INPUT|PARAMS)$/.test(code) && operator.error.traceback?.includes('celeriac/runner/')
       const traceback = isRefusal ? null : operator.error.traceback
       return [
-        `${io.paint('red', '✗')} ${operator.id}${operator.allow_failure ? ' (failure allowed)' : ''}: ${code}: ${code === 'TASK_REJECTED' ? oneLine(message) : message}`,
+        `${io.paint('red', '✗')} ${operator.id}${operator.allow_failure ? ' (failure allowed)' : ''}: ${code}: ${code === 'TASK_REJECTED' ? oneLine(message) : usePlainNames(message)}`,
         ...(traceback ?? '')
           .split('\n')
           .filter((line) => line !== '')

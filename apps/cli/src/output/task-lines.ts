@@ -1,6 +1,6 @@
 import { isEndTaskState, type TaskStageView, type TaskView } from '@celeriac/contracts/http'
 import type { Io } from '../io.ts'
-import { algorithmColumn } from './algorithm-name.ts'
+import { algorithmColumn, usePlainNames } from './algorithm-name.ts'
 import { baselineSentence } from './baseline-sentence.ts'
 import { cellText } from './cell-text.ts'
 import { oneLine } from './legible.ts'
@@ -36,7 +36,7 @@ export function* taskLines(task: TaskView, io: Io): Generator<string> {
 
 /** Error, or model, metrics and value, of a task that has ended. */
 export function* endLines({ result, error }: TaskView, io: Io): Generator<string> {
-  if (error !== null) yield `${io.paint('red', error.code)}: ${oneLine(error.message)}`
+  if (error !== null) yield `${io.paint('red', error.code)}: ${oneLine(usePlainNames(error.message))}`
   if (result === null) return
   if (result.ranking !== undefined) yield* rankingLines(result.ranking, io)
   if (result.model !== null) yield `model ${result.model.name} v${result.model.version}`

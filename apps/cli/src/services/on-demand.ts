@@ -45,7 +45,13 @@ export const describeCreation = ({ dataDir, databaseUrl }: StandaloneConfig): st
 export async function serveOnDemand(given: StandaloneConfig, cli: Cli): Promise<void> {
   const { io } = cli
   const config = { ...given, httpHost: '127.0.0.1', httpPort: 0, drainTimeoutS: 0, isOnDemand: true }
-  const logger = serviceLogger('standalone', config.logLevel, false)
+  // The log shares the command's output, where a warning about a busy machine would only distract.
+  const logger = serviceLogger(
+    'standalone',
+    config.logLevel === 'warn' ? 'error' : config.logLevel,
+    false,
+    true,
+  )
   // Until the services run, the end of the command acts as Ctrl-C on this process group, which includes pip.
   let onCommandEnd = (): unknown => process.kill(-process.pid, 'SIGINT')
   process.stdin.once('end', () => onCommandEnd()).resume()

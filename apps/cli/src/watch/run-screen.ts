@@ -10,7 +10,8 @@ import { decisionHint, valueLines } from '../output/wait-lines.ts'
 import { fit, fitMiddle, pad, padLeft, widthOf } from '../output/text-width.ts'
 import { describeVersion } from '../output/dag-versions.ts'
 
-type Screen = Pick<Io, 'columns' | 'rows' | 'paint'>
+/** A brief screen leaves out the DAG's version, which people mistake for that of its model. */
+type Screen = Pick<Io, 'columns' | 'rows' | 'paint'> & { readonly isBrief?: boolean | undefined }
 
 /** Of the states that most operators are in most of the time; longer ones widen the column. */
 const leastStateWidth = 'succeeded'.length
@@ -64,7 +65,7 @@ function linesBelow(run: RunView, io: Screen): number {
 function headline(run: RunView, now: number, io: Screen): string {
   const state = `${stateSign(run.state)} ${run.state}`
   const took = elapsedText(run.started_at, run.finished_at, now)
-  const version = ` ${describeVersion(run.dag_version)}`
+  const version = io.isBrief ? '' : ` ${describeVersion(run.dag_version)}`
   const after = `${took === '' ? '' : `  ${took}`}`
   const fixed = widthOf(version) + gap + widthOf(state) + widthOf(after)
   const withId = io.columns - fixed - widthOf(run.id) - gap

@@ -24,6 +24,7 @@ const redrawMs = 500
 export interface WatchOptions {
   readonly mode: WatchMode
   readonly signal?: AbortSignal
+  readonly isBrief?: boolean | undefined
 }
 
 export const watchModeOf = (io: Io, flags: { readonly json?: boolean }): WatchMode =>
@@ -36,7 +37,7 @@ export async function watchRun(
   io: Io,
   options: WatchOptions,
 ): Promise<RunView> {
-  const show = await viewer(io, options.mode)
+  const show = await viewer(io, options)
   const misfits = new MisfitWatch(client, (line) => show.warn(line))
   try {
     for await (const run of client.followRun(runId, { signal: options.signal })) {
@@ -59,18 +60,23 @@ export async function followRun(
   client: Client,
   runId: string,
   cli: Cli,
-  flags: { readonly json?: boolean },
+  flags: { readonly json?: boolean; readonly isBrief?: boolean },
 ): Promise<RunView> {
   const { io } = cli
   const signal = cli.signal()
   try {
-    const run = await watchRun(client, runId, io, { mode: watchModeOf(io, flags), signal })
+    const run = await watchRun(client, runId, io, {
+      mode: watchModeOf(io, flags),
+      signal,
+      isBrief: flags.isBrief,
+    })
     if (run.state !== 'succeeded') cli.end('runFailed')
     return run
   } catch (cause) {
     if (!signal.aborted) throw cause
     throw new CliFault('interrupted', `stopped watching; run ${runId} continues`, {
       hint: `celeriac status ${runId} --watch follows it again; celeriac cancel ${runId} stops it`,
+      details: { run_id: runId },
       cause,
     })
   }
@@ -83,18 +89,18 @@ interface Viewer {
   end(): void
 }
 
-async function viewer(io: Io, mode: WatchMode): Promise<Viewer> {
+async function viewer(io: Io, { mode, isBrief }: WatchOptions): Promise<Viewer> {
   if (mode === 'silent')
     return { update: () => undefined, warn: (line) => io.err(line), end: () => undefined }
-  return mode === 'screen' ? screenViewer(io) : lineViewer(io)
+  return mode === 'screen' ? screenViewer(io, isBrief) : lineViewer(io)
 }
 
-async function screenViewer(io: Io): Promise<Viewer> {
+async function screenViewer(io: Io, isBrief?: boolean): Promise<Viewer> {
   const { createLogUpdate } = await import('log-update')
   const log = createLogUpdate(process.stdout)
   let shown: RunView | null = null
   const draw = (): void => {
-    if (shown !== null) log(legibleLines(runScreen(shown, Date.now(), io).join('\n')))
+    if (shown !== null) log(legibleLines(runScreen(shown, Date.now(), { ...io, isBrief }).join('\n')))
   }
   const timer = setInterval(draw, redrawMs)
   return {

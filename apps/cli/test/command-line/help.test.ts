@@ -75,7 +75,7 @@ test('the first screen has about ten commands and one example, and fits a small 
   expect(lines.length).toBeLessThanOrEqual(40)
   for (const line of lines) expect(line.length).toBeLessThanOrEqual(80)
   expect(err.match(/(?<=^ {2})[a-z]+(?= {2})/gm)?.join(' ')).toBe(
-    'train predict demo init run runs standalone console worker call',
+    'train predict models demo init run runs experiments standalone console worker call',
   )
   expect(err).toMatch(/celeriac train members\.csv .*\n +celeriac predict renew --file/)
   for (const word of ['--help', 'help']) expect((await runCli(word)).out).toBe(err)
@@ -86,7 +86,8 @@ test('--help-all lists every command, in groups, within the width of the termina
   expect(code).toBe(0)
   for (const text of ['Services:', 'Runs:', 'Data and models:', 'Fleet:', 'Tasks:', 'Exit codes:'])
     expect(out).toContain(text)
-  for (const command of program.commands) expect(out).toMatch(new RegExp(`^  ${command.name()}[ |]`, 'm'))
+  for (const command of program.commands.filter(({ traits }) => !traits?.hidden))
+    expect(out).toMatch(new RegExp(`^  ${command.name()}[ |]`, 'm'))
   for (const line of out.split('\n')) expect(line.length).toBeLessThanOrEqual(100)
 })
 

@@ -81,7 +81,7 @@ test('a version that failed its serving check says so when it is shown, listed o
   const wrong = { ...version, serving_check: { status: 'mismatch', rows: 50, max_difference: 0.5, findings } }
   respond = () => ({ body: wrong })
   expect((await server.run('models', 'show', 'm')).out).toContain(
-    `check       mismatch, raw rows get other scores than in the DAG\n            ${message}`,
+    `check       mismatch, raw rows get other scores than in the DAG\n            operator "log" (sql) changes "age"`,
   )
   respond = () => ({ body: { items: [wrong], next_cursor: null } })
   expect((await server.run('models')).out).toContain('native (mismatch)')
@@ -93,7 +93,7 @@ test('the list tells aliases and what is archived', async () => {
   const archived = { ...version, version: 1, aliases: [], alias: null, archived_at: version.created_at }
   respond = () => ({ body: { items: [version, archived], next_cursor: null } })
   const { out } = await server.run('models')
-  expect(out).toMatch(/信用\/a +3 +blue, champion +native/)
+  expect(out).toMatch(/信用\/a +3 +blue, champion +auc 0.77 +native/)
   expect(out).toMatch(/信用\/a +1 +\(archived\)/)
 })
 

@@ -18,6 +18,4 @@ export async function writeNewFile(file: string, content: string | Uint8Array): 
   }
 }
 
-/** A name as it has to be typed into a shell. */
-export const shellWord = (text: string): string =>
-  /^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
+export { shellWord } from '@celeriac/core'

@@ -19,7 +19,11 @@ interface BatchFlags extends RemoteFlags, FormatFlags {
 
 export const batchPredictCommand: AddCommands = (program, cli) => {
   const { io } = cli
-  defineClientCommand(program, 'batch-predict', { group: 'Data and models', json: 'submittedTask' })
+  defineClientCommand(program, 'batch-predict', {
+    group: 'Data and models',
+    json: 'submittedTask',
+    hidden: true,
+  })
     .description('score a whole data set with a deployed model, as a run')
     .examples(
       'celeriac batch-predict breast-cancer-gbdt --dataset patients --keep patient --format csv -o scored.csv',

@@ -5,7 +5,7 @@ import { openAsBlob } from 'node:fs'
 import { requireReadableFile } from '../../check-paths.ts'
 import { printResult, type Cli, type RemoteFlags } from '../../cli.ts'
 import { usageFault } from '../../cli-fault.ts'
-import { connect } from '../../client/connect.ts'
+import { connectOrStart } from '../../client/with-platform.ts'
 import { readingFlags, readingQuery } from '../../datasets/reading-flags.ts'
 import { defineClientCommand } from '../../define-command.ts'
 import type { Io } from '../../io.ts'
@@ -25,7 +25,8 @@ interface LogFlags extends RemoteFlags {
 
 const nameArgument = ['<name>', 'name of the model'] as const
 
-export function addMonitoringCommands(models: Command, { io }: Cli): void {
+export function addMonitoringCommands(models: Command, cli: Cli): void {
+  const { io } = cli
   defineClientCommand(models, 'log', { json: 'predictionLog' })
     .description('turn the prediction log on or off; without options, show its settings')
     .examples('celeriac models log churn --key order --keep 30d', 'celeriac models log churn --off')
@@ -45,7 +46,7 @@ export function addMonitoringCommands(models: Command, { io }: Cli): void {
       ]),
     )
     .action(async (name: string, { key, input, sample, keep, on, off, ...flags }: LogFlags) => {
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       const body = { key: key === '' ? null : key, inputs: input?.filter(Boolean), sample, keep_days: keep }
       const isStarting = (on ?? key ?? input ?? sample ?? keep) !== undefined
       const log = await (isStarting
@@ -74,7 +75,7 @@ export function addMonitoringCommands(models: Command, { io }: Cli): void {
         flags: RemoteFlags & { readonly key?: string; readonly label?: string },
       ) => {
         await requireReadableFile(file)
-        const client = await connect(flags)
+        const client = await connectOrStart(flags, cli)
         const query = { key: flags.key, label: flags.label, ...readingQuery(flags) } as QueryOf<'addLabels'>
         const receipt = await client.addLabels(name, await openAsBlob(file), query)
         printResult(io, flags, receipt, () => describeReceipt(receipt))
@@ -89,7 +90,7 @@ export function addMonitoringCommands(models: Command, { io }: Cli): void {
     .argument(...nameArgument)
     .option('--version <number>', 'only this version', wholeNumber)
     .action(async (name: string, { version, ...flags }: RemoteFlags & { readonly version?: number }) => {
-      const found = await (await connect(flags)).listModelDays(name, { version })
+      const found = await (await connectOrStart(flags, cli)).listModelDays(name, { version })
       printResult(
         io,
         flags,

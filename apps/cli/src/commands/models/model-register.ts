@@ -4,13 +4,14 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Cli, RemoteFlags } from '../../cli.ts'
 import { aboutFile } from '../../cli-fault.ts'
-import { connect } from '../../client/connect.ts'
+import { withPlatform } from '../../client/with-platform.ts'
 import { openModelFile } from '../../client/model-file.ts'
 import { uploadDataset } from '../../datasets/upload-dataset.ts'
 import { defineClientCommand } from '../../define-command.ts'
 import type { Io } from '../../io.ts'
 import { uploadProgress } from '../../output/upload-progress.ts'
 import { collect } from '../../setting-options.ts'
+import { askFirstHeaders } from './ask-first.ts'
 import { showSubmitted } from './train.ts'
 
 interface RegisterFlags extends RemoteFlags {
@@ -69,17 +70,19 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
     )
     .action(async (name: string, path: string, flags: RegisterFlags) => {
       const file = await openModelFile(path)
-      const client = await connect(flags)
-      const query = { ...queryOf(flags), sample: await sampleId(client, flags.sample, cli.io) }
-      const progress = await uploadProgress({ name: basename(path), bytes: file.bytes }, cli.io)
-      const task = await client
-        .importModel(name, file.chunks(), query as QueryOf<'importModel'>, {
-          idempotencyKey: flags.idempotencyKey,
-          size: file.isSizeExact ? file.bytes : undefined,
-          onProgress: progress.show,
-        })
-        .finally(progress.end)
-      await showSubmitted(client, task, cli, { ...flags, watch: true })
+      await withPlatform(flags, cli, async (client) => {
+        const query = { ...queryOf(flags), sample: await sampleId(client, flags.sample, cli.io) }
+        const progress = await uploadProgress({ name: basename(path), bytes: file.bytes }, cli.io)
+        const task = await client
+          .importModel(name, file.chunks(), query as QueryOf<'importModel'>, {
+            idempotencyKey: flags.idempotencyKey,
+            headers: askFirstHeaders(flags),
+            size: file.isSizeExact ? file.bytes : undefined,
+            onProgress: progress.show,
+          })
+          .finally(progress.end)
+        await showSubmitted(client, task, cli, { ...flags, watch: true })
+      })
     })
 }
 

@@ -1,10 +1,11 @@
 import type { Client } from '@celeriac/client'
 import type { ModelStateView } from '@celeriac/contracts/http'
-import { championAlias } from '@celeriac/core'
+import { candidateAlias, championAlias } from '@celeriac/core'
 import { Option, type Command } from 'commander'
 import { printResult, type Cli, type RemoteFlags } from '../../cli.ts'
 import { usageFault } from '../../cli-fault.ts'
-import { connect } from '../../client/connect.ts'
+import { connectOrStart } from '../../client/with-platform.ts'
+import { askYesOrNo } from '../../client/confirm.ts'
 import { asFileName, writeWhole } from '../../client/download-file.ts'
 import { defineClientCommand, defineCommand, type CliCommand } from '../../define-command.ts'
 import { driftLines } from '../../output/drift-lines.ts'
@@ -13,6 +14,7 @@ import { showLoadProgress } from '../../output/load-progress.ts'
 import { describeDifferences } from '../../output/model-differences.ts'
 import { changeTable, modelLines, stateLines } from '../../output/model-tables.ts'
 import { withPage, type PageFlags, wholeNumber } from '../options.ts'
+import { canAsk } from './ask-first.ts'
 
 interface VersionFlags extends RemoteFlags {
   readonly version?: number
@@ -70,14 +72,22 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
   const moveAlias = async (
     { name, alias, flags }: { readonly name: string; readonly alias: string; readonly flags: RemoteFlags },
     move: (client: Client) => Promise<ModelStateView>,
+    to?: Pick<VersionFlags, 'version' | 'alias'>,
   ): Promise<void> => {
-    const client = await connect(flags)
+    const client = await connectOrStart(flags, cli)
+    if (to !== undefined && alias === championAlias && canAsk(flags)) {
+      const { against_serving: change } = await client.getModel(name, to)
+      if (change !== undefined && !(await askYesOrNo(oneLine(`${change.message}. Serve it anyway`))))
+        throw usageFault('nothing was changed')
+    }
     // It serves only the warning, so a failure must not prevent the move.
     const before = await client.getModelRoute(name).catch(() => null)
     const state = await showLoadProgress(move(client), { client, name, io })
-    printState(state, flags)
+    // A rollback can change the serving version without an alias.
+    const after = alias in state.aliases ? null : await client.getModelRoute(name).catch(() => null)
+    printState(flags.json === true ? state : { ...state, ...after }, flags)
     const from = alias === championAlias ? before?.primary?.version : before?.aliases[alias]
-    await warnOfMove(client, name, from, state.aliases[alias])
+    await warnOfMove(client, name, from, state.aliases[alias] ?? after?.primary?.version)
   }
 
   withVersion(defineClientCommand(models, 'show', { json: 'model' }), 'the newest')
@@ -85,7 +95,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .examples('celeriac models show credit', 'celeriac models show credit --alias champion --json')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
-      const model = await (await connect(flags)).getModel(name, { version, alias })
+      const model = await (await connectOrStart(flags, cli)).getModel(name, { version, alias })
       printResult(io, flags, model, () => modelLines(model))
     })
 
@@ -95,13 +105,15 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...nameArgument)
     .option(...nowOption)
     .action(async (name: string, { version, alias, now, ...flags }: VersionFlags & SwitchFlags) => {
-      await moveAlias({ name, alias: championAlias, flags }, (client) =>
-        client.promoteModel(name, { version, alias }, { now }),
+      await moveAlias(
+        { name, alias: championAlias, flags },
+        (client) => client.promoteModel(name, { version, alias }, { now }),
+        version === undefined ? { alias: alias ?? candidateAlias } : { version },
       )
     })
 
   defineClientCommand(models, 'rollback', { json: 'modelStateAnswer' })
-    .description('restore the previous champion; repeat to go further back')
+    .description('restore the version that served before; repeat to go further back')
     .examples('celeriac models rollback credit')
     .argument(...nameArgument)
     .option(...nowOption)
@@ -120,8 +132,10 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...versionArgument)
     .option(...nowOption)
     .action(async (name: string, alias: string, version: number, { now, ...flags }: SwitchFlags) => {
-      await moveAlias({ name, alias, flags }, (client) =>
-        client.setModelAlias(name, alias, { version }, { now }),
+      await moveAlias(
+        { name, alias, flags },
+        (client) => client.setModelAlias(name, alias, { version }, { now }),
+        { version },
       )
     })
   defineClientCommand(aliases, 'remove', { json: 'modelStateAnswer' })
@@ -131,7 +145,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument('<alias>', 'the alias')
     .option(...nowOption)
     .action(async (name: string, alias: string, { now, ...flags }: SwitchFlags) => {
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       printState(
         await showLoadProgress(client.removeModelAlias(name, alias, { now }), { client, name, io }),
         flags,
@@ -159,7 +173,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .addOption(new Option('--none', 'stop canary and shadow traffic').conflicts(['canary', 'shadow']))
     .option(...nowOption)
     .action(async (name: string, { canary, shadow, none, now, ...flags }: TrafficFlags) => {
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       if (canary !== undefined || shadow !== undefined || none === true) {
         const change = client.setModelTraffic(
           name,
@@ -184,7 +198,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       .argument(...nameArgument)
       .argument(...versionArgument)
       .action(async (name: string, version: number, flags: RemoteFlags) => {
-        const model = await (await connect(flags))[`${verb}ModelVersion`](name, version)
+        const model = await (await connectOrStart(flags, cli))[`${verb}ModelVersion`](name, version)
         printResult(io, flags, model, () => `${verb}d ${model.name}, version ${model.version}`)
       })
 
@@ -195,7 +209,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...nameArgument)
     .argument(...versionArgument)
     .action(async (name: string, version: number, flags: RemoteFlags) => {
-      const model = await (await connect(flags)).deleteModelVersion(name, version)
+      const model = await (await connectOrStart(flags, cli)).deleteModelVersion(name, version)
       printResult(io, flags, model, () => `deleted ${model.name}, version ${model.version}`)
     })
 
@@ -206,7 +220,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .option('-o, --out <file>', 'where to write it (default: <name>-<version>.tar.gz)')
     .action(
       async (name: string, { version, alias, out, ...flags }: VersionFlags & { readonly out?: string }) => {
-        const client = await connect(flags)
+        const client = await connectOrStart(flags, cli)
         const model = await client.getModel(name, { version, alias })
         const file = out ?? `${asFileName(model.name)}-${model.version}.tar.gz`
         const bytes = await writeWhole(file, client.downloadModelVersion(name, model.version))
@@ -225,7 +239,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...nameArgument)
     .action(async (name: string, flags: PageFlags) => {
       const { limit, cursor } = flags
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       const page = await client.listModelChanges(name, { limit, cursor })
       printResult(io, flags, page, () => changeTable(page.items, io) || 'no changes')
     })
@@ -235,7 +249,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .examples('celeriac models logs credit', 'celeriac models logs credit --alias candidate')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       const log = await client.getModelLogs(name, version ?? (await numberOf(client, name, alias)))
       const lines = log.lines.map(({ at, worker, text }) => oneLine(`${at} ${worker} ${text}`))
       const empty =
@@ -250,7 +264,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .examples('celeriac models drift credit', 'celeriac models drift credit --version 3')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       const wanted = version ?? (await numberOf(client, name, alias))
       const drift = await client.getModelDrift(name, wanted)
       printResult(io, flags, drift, () => driftLines(drift, io))

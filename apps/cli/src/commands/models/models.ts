@@ -5,8 +5,8 @@ import { resolve } from 'node:path'
 import { requireReadableFile } from '../../check-paths.ts'
 import { printResult, type AddCommands, type RemoteFlags } from '../../cli.ts'
 import { usageFault } from '../../cli-fault.ts'
-import { connect, loadTeam } from '../../client/connect.ts'
-import { withPlatform, type PlatformWork } from '../../client/with-platform.ts'
+import { loadTeam } from '../../client/connect.ts'
+import { connectOrStart, withPlatform, type PlatformWork } from '../../client/with-platform.ts'
 import { readingFlags } from '../../datasets/reading-flags.ts'
 import { defineClientCommand, type CliCommand } from '../../define-command.ts'
 import type { Io } from '../../io.ts'
@@ -37,7 +37,7 @@ export const modelCommands: AddCommands = (program, cli) => {
       .option('--name <name>', 'only this model')
       .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
       .action(async (flags: RemoteFlags & { readonly name?: string; readonly limit: number }) => {
-        const client = await connect(flags)
+        const client = await connectOrStart(flags, cli)
         const page = await client.listModels({
           team: await loadTeam(flags),
           name: flags.name,
@@ -54,6 +54,7 @@ export const modelCommands: AddCommands = (program, cli) => {
     defineClientCommand(program, 'models', { group: 'Data and models', json: 'modelPage' }),
   )
     .description('list model versions, newest first; see also the subcommands below')
+    .firstScreen(2.5, 'list, inspect and roll back models')
     .examples('celeriac models --name breast-cancer-gbdt')
   listing(defineClientCommand(models, 'list', { json: 'modelPage' }))
     .description('list model versions, newest first')
@@ -66,20 +67,18 @@ export const modelCommands: AddCommands = (program, cli) => {
     .description('score a file or single rows with a deployed model')
     .firstScreen(2, 'score rows with a deployed model')
     .synonyms('score', 'infer')
-    .commonOptions('--file', '--output', '--row', '--version', '--alias', '--explain')
+    .commonOptions('--output', '--row', '--version', '--alias', '--explain')
     .examples(
-      'celeriac predict renew --file new.csv --output scored.csv',
+      'celeriac predict renew new.csv --output scored.csv',
       `celeriac predict breast-cancer-gbdt --row '{"mean_radius": 11.42, "mean_texture": 20.38}'`,
       'celeriac predict breast-cancer-gbdt --version 3 --row - --json < rows.json',
     )
     .jsonWith('--file', 'task', 'The finished task. The rows are written to `--output`.')
+    .jsonWith('<file>', 'task', 'The same as with `--file`.')
     .argument('<name>', 'name of the model', modelName)
+    .argument('[file]', 'table to score, such as a CSV, xlsx or Parquet file')
     .addOption(
-      new Option('--file <file>', 'table to score, such as a CSV, xlsx or Parquet file').conflicts([
-        'row',
-        'timeout',
-        'strict',
-      ]),
+      new Option('--file <file>', 'the same as the argument').conflicts(['row', 'timeout', 'strict']),
     )
     .addOption(new Option('-o, --output <file>', 'write the scored table to this file').conflicts('row'))
     .addOption(formatOption('csv').conflicts('row'))
@@ -89,20 +88,24 @@ export const modelCommands: AddCommands = (program, cli) => {
     .option('--explain', 'show how much each column contributed to each prediction')
     .option('--strict', 'with --row, fail on a warning, such as an unknown category')
     .option('--timeout <seconds>', 'give up after this time')
-    .action(async (name: string, flags: PredictFlags) => {
-      const { file, output } = flags
+    .action(async (name: string, given: string | undefined, flags: PredictFlags) => {
+      const { file = given, output } = flags
+      if (given !== undefined && file !== given)
+        throw usageFault(`give one file, not both ${given} and ${file}`)
+      if (given !== undefined && (flags.row ?? flags.timeout ?? flags.strict) !== undefined)
+        throw usageFault('a file cannot be combined with --row, --timeout or --strict')
       const withModels = <T>(work: PlatformWork<T>): Promise<T> =>
         withPlatform(flags, cli, work, { mustExist: true })
       if (file !== undefined) {
         if (flags.json === true && output === undefined)
-          throw usageFault('--file with --json requires --output')
+          throw usageFault('a file with --json requires --output')
         if (output !== undefined && resolve(output) === resolve(file))
           throw usageFault(`--output would overwrite ${file}; choose another path`)
         await requireReadableFile(file)
         const { predictFile } = await import('./predict-file.ts')
         return withModels((client) => predictFile(client, name, { ...flags, file }, cli))
       }
-      if (flags.row === undefined) throw usageFault('give the rows to score with --file or --row')
+      if (flags.row === undefined) throw usageFault('give a file to score, or single rows with --row')
       const rows = await rowsOf(flags.row)
       const { version, alias, explain, strict } = flags
       const body = { rows, explain } as BodyOf<'predict'>
@@ -114,6 +117,7 @@ export const modelCommands: AddCommands = (program, cli) => {
         return client.predict(name, body, { version, alias, strict }, options)
       })
       const { predictions, warnings = [] } = answer
+      if (flags.json !== true) io.err(`answered by ${name} v${answer.model.version}`)
       for (const {
         message,
         rows: [first, ...others],

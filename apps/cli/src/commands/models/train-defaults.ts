@@ -1,7 +1,7 @@
-/** The choices that `celeriac train` makes for the user, and its advice afterwards. */
+/** The choices that `celeriac train` makes for the user. */
 import type { Client } from '@celeriac/client'
-import type { DatasetView, TaskView } from '@celeriac/contracts/http'
-import { isMapping, isModelDoubt } from '@celeriac/core'
+import type { DatasetView } from '@celeriac/contracts/http'
+import { isMapping } from '@celeriac/core'
 import { isDeepStrictEqual } from 'node:util'
 import type { RemoteFlags } from '../../cli.ts'
 import { findUploads, provideFile, retryIfNameTaken } from '../../datasets/provide-file.ts'
@@ -9,7 +9,6 @@ import { readingQuery } from '../../datasets/reading-flags.ts'
 import { doubtLines } from '../../datasets/reading-lines.ts'
 import { uploadDataset } from '../../datasets/upload-dataset.ts'
 import type { Io } from '../../io.ts'
-import { shellWord } from '../dags/new-file.ts'
 
 export interface TrainingRequest {
   readonly algorithm: string | readonly string[] | undefined
@@ -124,25 +123,4 @@ function chooseAlgorithm(rows: number): Omit<TrainingChoice, 'stratify'> {
     l2_regularization: 1,
   }
   return { algorithm: 'hist_gbdt', params: rows < 2_000 ? small : {} }
-}
-
-export async function adviseNextStep(client: Client, { result }: TaskView): Promise<string[]> {
-  if (result === null) return []
-  if (result.model === null) return ['next: to predict with such a model, train again with --deploy NAME']
-  const { name, version } = result.model
-  const predict = `next: celeriac predict ${shellWord(name)} --file NEW.csv`
-  const { primary } = await client.getModelRoute(name)
-  const isDoubtful = result.warnings?.some(({ code }) => isModelDoubt(code)) === true
-  if (primary?.version === version)
-    return isDoubtful && version > 1
-      ? [
-          `warning: v${version} is doubtful, and now answers by default; --on-doubt hold keeps a sound version in service`,
-          predict,
-        ]
-      : [predict]
-  if (isDoubtful) return [`${predict} --version ${version}`]
-  return [
-    `warning: v${version} does not answer by default${primary === null ? '' : `; v${primary.version} still does. To replace a champion, train with --alias champion`}`,
-    `${predict} --version ${version}`,
-  ]
 }

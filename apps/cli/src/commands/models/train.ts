@@ -5,12 +5,11 @@ import { Option } from 'commander'
 import { requireReadableFile } from '../../check-paths.ts'
 import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../../cli.ts'
 import { usageFault } from '../../cli-fault.ts'
-import { standaloneNote, withPlatform } from '../../client/with-platform.ts'
+import { withPlatform } from '../../client/with-platform.ts'
 import { resolveDataset } from '../../datasets/provide-file.ts'
 import { readingFlags } from '../../datasets/reading-flags.ts'
 import { defineClientCommand } from '../../define-command.ts'
-import { heldVersionLines } from '../../output/backfill-lines.ts'
-import { metricsTable } from '../../output/metrics-table.ts'
+import { trainingMetricsTable } from '../../output/metrics-table.ts'
 import { problemLines } from '../../output/problem-lines.ts'
 import { runHeadline } from '../../output/run-table.ts'
 import { endLines } from '../../output/task-lines.ts'
@@ -18,12 +17,9 @@ import { collect } from '../../setting-options.ts'
 import { followRun } from '../../watch/watch-run.ts'
 import { refuseExisting, shellWord, writeNewFile } from '../dags/new-file.ts'
 import { probability } from '../options.ts'
-import {
-  adviseNextStep,
-  completeTraining,
-  provideTrainingFile,
-  type TrainingRequest,
-} from './train-defaults.ts'
+import { askFirstHeaders, settleHeldVersions } from './ask-first.ts'
+import { adviseNextStep, describeTask } from './train-advice.ts'
+import { completeTraining, provideTrainingFile, type TrainingRequest } from './train-defaults.ts'
 
 interface TrainFlags extends RemoteFlags {
   readonly algorithm?: string
@@ -32,6 +28,7 @@ interface TrainFlags extends RemoteFlags {
   readonly positive?: string
   readonly onDoubt?: string
   readonly feature?: readonly string[]
+  readonly exclude?: readonly string[]
   readonly param?: readonly string[]
   readonly transform?: readonly string[]
   readonly split?: string
@@ -50,6 +47,7 @@ interface TrainFlags extends RemoteFlags {
 interface FollowFlags extends RemoteFlags {
   /** Shows only the main metrics of the evaluation, without those of the training rows. */
   readonly isBrief?: boolean
+  readonly target?: string
 }
 
 export const trainCommand: AddCommands = (program, cli) => {
@@ -57,7 +55,7 @@ export const trainCommand: AddCommands = (program, cli) => {
     .description('train a model on a file or data set: split, preprocess, fit, evaluate, deploy')
     .firstScreen(1, 'train a model on your data')
     .synonyms('fit', 'automl')
-    .commonOptions('--target', '--positive', '--deploy', '--algorithm', '--feature', '--split', '--param')
+    .commonOptions('--target', '--positive', '--deploy', '--algorithm', '--exclude', '--split', '--param')
     .examples(
       'celeriac train members.csv --target renewed --deploy renew',
       'celeriac train members.csv --target renewed --algorithm logistic_regression,hist_gbdt',
@@ -77,6 +75,7 @@ export const trainCommand: AddCommands = (program, cli) => {
       'the outcome that matters (default: the rarer one; with --dataset and one --algorithm, the one that sorts last)',
     )
     .option('--feature <column>', 'feature column; repeatable (default: all other columns)', collect)
+    .option('--exclude <column>', 'column to leave out of the features; repeatable', collect)
     .option('-p, --param <name=value>', 'algorithm parameter, with a JSON or text value', collect)
     .addOption(
       new Option(
@@ -133,18 +132,20 @@ export const trainCommand: AddCommands = (program, cli) => {
         const body = isGuided
           ? await completeTraining(client, request, (line) => isPlain && io.out(line))
           : request
+        const watch = flags.watch === true || file !== undefined || (isOnDemand && isPlain)
+        // Ctrl-C is taken over before the run exists, so that no run escapes its cancellation.
+        if (isOnDemand) cli.signal()
         const task = await client.train(body as BodyOf<'train'>, {
           idempotencyKey: flags.idempotencyKey,
+          headers: askFirstHeaders(flags, watch),
           stringify: stringifyDecoded,
         })
-        const watch = flags.watch === true || file !== undefined || (isOnDemand && isPlain)
         const ended = await showSubmitted(client, task, cli, { ...flags, watch, isBrief }, () =>
           saveDag(task, flags, cli),
         )
         if (isOnDemand && !watch) await followRun(client, task.run_id, cli, flags)
-        if (isGuided && isPlain && ended !== null)
-          for (const line of await adviseNextStep(client, ended)) io.out(line)
-        if (isOnDemand && isPlain) io.err(standaloneNote)
+        if (isPlain && ended !== null)
+          for (const line of await adviseNextStep(client, ended, { dataset, isOnDemand, flags })) io.out(line)
       })
     })
   for (const option of readingFlags()) train.addOption(option.conflicts('dataset'))
@@ -185,6 +186,7 @@ function trainBody(flags: TrainFlags): TrainingRequest {
       algorithm?.includes(',') === true ? algorithm.split(',').map((each) => each.trim()) : algorithm,
     target,
     features,
+    exclude: flags.exclude,
     transforms: transform === undefined ? undefined : transformsOf(transform),
     evaluate,
     name,
@@ -232,9 +234,13 @@ export async function showSubmitted(
 ): Promise<TaskView | null> {
   const { io } = cli
   if (flags.json !== true) {
-    for (const line of problemLines(task.warnings, '', io)) io.err(line)
+    // A place in the request's body would take a second line, and means nothing here.
+    const warnings = task.warnings.map((warning) => ({ ...warning, path: '' }))
+    for (const line of problemLines(warnings, '', io)) io.err(line)
     const model = task.model === null ? '' : `, with ${task.model.name} v${task.model.version}`
-    io.out(`task ${task.task_id}: run of ${task.dag_name} v${task.dag_version}${model}`)
+    io.out(
+      `task ${task.task_id}: run of ${task.dag_name}${flags.isBrief ? '' : ` v${task.dag_version}`}${model}`,
+    )
   }
   await afterHeadline?.()
   if (flags.watch !== true) {
@@ -255,13 +261,14 @@ export async function followTask(
   const run = await followRun(client, taskId, cli, flags)
   const task = await client.getTask(taskId)
   const { result } = task
-  const table = flags.isBrief === true && result !== null ? metricsTable(run, io) : ''
+  const table = flags.isBrief === true && result !== null ? trainingMetricsTable(run, io) : ''
   printResult(io, flags, task, () => [
-    ...(io.isTty ? [] : [runHeadline(run, Date.now(), io)]),
+    ...(io.isTty || table !== '' ? [] : [runHeadline(run, Date.now(), io, flags.isBrief)]),
+    ...describeTask(task, flags.target),
     ...(table === ''
       ? endLines(task, io)
-      : [`\n${table}\n`, ...endLines({ ...task, result: result && { ...result, metrics: {} } }, io)]),
-    ...heldVersionLines(run),
+      : [table, ...endLines({ ...task, result: result && { ...result, metrics: {} } }, io)]),
   ])
+  if (flags.json !== true) await settleHeldVersions(client, run, flags, io)
   return task
 }

@@ -4,7 +4,7 @@ import { groupByLabel, measuredLabel, runStates, type RunState } from '@celeriac
 import { Option } from 'commander'
 import { printResult, type AddCommands, type RemoteFlags } from '../../cli.ts'
 import { CliFault } from '../../cli-fault.ts'
-import { connect } from '../../client/connect.ts'
+import { connectOrStart } from '../../client/with-platform.ts'
 import { runArgument, runIdOf } from '../../client/run-reference.ts'
 import { defineClientCommand } from '../../define-command.ts'
 import type { Io } from '../../io.ts'
@@ -24,9 +24,11 @@ interface ExperimentFlags extends PageFlags {
   readonly column?: string[]
 }
 
-export const experimentCommands: AddCommands = (program, { io }) => {
+export const experimentCommands: AddCommands = (program, cli) => {
+  const { io } = cli
   defineClientCommand(program, 'experiments', { group: 'Runs', json: 'experimentPage' })
     .description('list runs with their metrics, and the parameters in which they differ')
+    .firstScreen(6.5, 'compare the metrics of runs')
     .examples('celeriac experiments --dag credit --sort auc', 'celeriac experiments --tag baseline --json')
     .option('--dag <dag>', 'only runs of this DAG, or of all whose name contains this text')
     .addOption(tagOption('only runs with this tag'))
@@ -36,7 +38,7 @@ export const experimentCommands: AddCommands = (program, { io }) => {
     .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
     .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')
     .action(async (flags: ExperimentFlags) => {
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       const { dag, tag, state, cursor, sort, limit } = flags
       const query = { dag_search: dag, tag, state, cursor }
       const page = await (sort === undefined
@@ -55,7 +57,7 @@ export const experimentCommands: AddCommands = (program, { io }) => {
     .argument('[tags...]', 'tags to add', collectTag)
     .option('--remove <tag>', 'remove this tag; repeatable', collectTag)
     .action(async (given: string, tags: string[] = [], flags: RemoteFlags & { remove?: string[] }) => {
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       const runId = await runIdOf(client, given)
       const annotations =
         tags.length === 0 && flags.remove === undefined
@@ -70,7 +72,7 @@ export const experimentCommands: AddCommands = (program, { io }) => {
     .argument(...runArgument)
     .argument('<text>', 'replaces the note; an empty text removes it')
     .action(async (given: string, text: string, flags: RemoteFlags) => {
-      const client = await connect(flags)
+      const client = await connectOrStart(flags, cli)
       const annotations = await client.annotateRun(await runIdOf(client, given), { note: text || null })
       printResult(io, flags, annotations, () => annotationLines(annotations))
     })

@@ -33,6 +33,7 @@ import {
   wholeNumber,
   type PageFlags,
 } from '../options.ts'
+import { askFirstHeaders, settleHeldVersions } from '../models/ask-first.ts'
 import { dryRunLines } from '../../output/dry-run-lines.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 import { tagOption } from './tag-option.ts'
@@ -90,13 +91,17 @@ export const runCommands: AddCommands = (program, cli) => {
           return
         }
         const { pool, priority, idempotencyKey } = flags
-        const submitted = await submitDocument(file, { client, io, flags }, (document, source) =>
-          client.submitRun(
+        const watch = flags.watch === true || (isOnDemand && flags.json !== true)
+        const headers = askFirstHeaders(flags, watch)
+        const submitted = await submitDocument(file, { client, io, flags }, (document, source) => {
+          // Ctrl-C is taken over before the run exists, so that no run escapes its cancellation.
+          if (isOnDemand) cli.signal()
+          return client.submitRun(
             document,
             { ...query, pool, priority },
-            { idempotencyKey, origin: { kind: 'file', ...source } },
-          ),
-        )
+            { idempotencyKey, headers, origin: { kind: 'file', ...source } },
+          )
+        })
         if (flags.json !== true) {
           for (const line of problemLines(submitted.warnings, file, io)) io.err(line)
           const schedule = documentScheduleLine(submitted.schedule)
@@ -110,7 +115,6 @@ export const runCommands: AddCommands = (program, cli) => {
               `schedule ${name} now runs v${submitted.dag_version}; use --draft to try a document without publishing it`,
             )
         }
-        const watch = flags.watch === true || (isOnDemand && flags.json !== true)
         if (isOnDemand && flags.json !== true) io.err(standaloneNote)
         await showSubmittedRun(client, submitted, cli, { ...flags, watch })
         if (isOnDemand && !watch) await followRun(client, submitted.id, cli, flags)
@@ -190,7 +194,8 @@ export async function follow(client: Client, runId: string, cli: Cli, flags: Rem
   if (flags.json === true) printJson(io, run)
   else {
     if (!io.isTty) io.out(runHeadline(run, Date.now(), io))
-    printEnd(run, cli)
+    printEnd({ ...run, held_versions: [] }, cli)
+    await settleHeldVersions(client, run, flags, io)
   }
   return run
 }
