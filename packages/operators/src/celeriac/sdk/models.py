@@ -148,9 +148,40 @@ class Model(Displayed):
         return self._changed(state, state["aliases"]["champion"])
 
     def rollback(self) -> Model:
-        """Undoes the last change of champion, and returns the version that serves again."""
+        """Goes back to the version that served before, and returns it."""
         state = self._transport.send("POST", route("models", self.name, "rollback"))
-        return self._changed(state, state["aliases"]["champion"])
+        return self._changed(state, state["aliases"].get("champion") or Model(self._transport, self.name).version)
+
+    def set_canary(self, percent: float) -> Model:
+        """Gives this version, or else the candidate, a percentage of the requests. 0 ends the canary."""
+        current = self._transport.get(route("models", self.name, "route"))
+        chosen = self if any(self._choice.values()) else Model(self._transport, self.name, alias="candidate")
+        version = chosen.version if percent else self.version
+        body = {"canary": {"version": version, "percent": percent} if percent else None, "shadow": current["shadow"]}
+        state = self._transport.send("PUT", route("models", self.name, "traffic"), body, is_repeatable=True)
+        return self._changed(state, version)
+
+    def start_log(
+        self,
+        *,
+        key: str | None = None,
+        inputs: Sequence[str] | None = None,
+        sample: float | None = None,
+        keep_days: int | None = None,
+    ) -> Json:
+        """Turns the model's prediction log on, and returns its settings. Those that you omit keep their values."""
+        names = [inputs] if isinstance(inputs, str) else inputs and list(inputs)
+        given = {"key": key, "inputs": names, "sample": sample, "keep_days": keep_days}
+        body = {name: value for name, value in given.items() if value is not None}
+        return self._transport.send("PUT", route("models", self.name, "log"), body, is_repeatable=True)
+
+    def stop_log(self) -> Json:
+        """Logged rows still take labels, and still expire."""
+        return self._transport.send("DELETE", route("models", self.name, "log"), is_repeatable=True)
+
+    def drift(self) -> Json:
+        """Compares this version's scores and inputs of the last 24 hours with their reference."""
+        return self._transport.get(route("models", self.name, "versions", self.version, "drift"))
 
     def _changed(self, state: Json, version: int) -> Model:
         for warning in state.get("warnings", []):
