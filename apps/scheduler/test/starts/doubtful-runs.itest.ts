@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { callerOf, documentOf, Installation, patience } from './installation.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'celeriac-doubts-'))
@@ -102,7 +102,19 @@ test('a run that differs from the last seven days is flagged, until that is ackn
   giveTable('sales', { metrics: { matched_share: 0.9 } })
   for (let day = 0; day < 7; day++) expect(codesOf(await fire('sales'))).toEqual([])
   giveTable('sales', { rows: 300, nulls: 300, metrics: { matched_share: 0.2 } })
-  expect(codesOf(await fire('sales'))).toEqual(['fewer_matches', 'fewer_rows', 'column_emptied'])
+  const original = await fire('sales')
+  expect(codesOf(original)).toEqual(['fewer_matches', 'fewer_rows', 'column_emptied'])
+  // The next due time has passed by the time of the replacement, as it has for a run that catches up.
+  const findRunOutline = site.store.findRunOutline.bind(site.store)
+  const spy = vi.spyOn(site.store, 'findRunOutline').mockImplementation(async (id) => {
+    const run = await findRunOutline(id)
+    return id === original.id
+      ? run
+      : { ...run, head: { ...run.head, createdAt: Date.now() + 400 * 86_400_000 } }
+  })
+  const { id } = await site.call('POST', 'dags/sales/runs', { replaces: original.id })
+  expect(codesOf(await site.waitFor(id, 'succeeded'))).toEqual(codesOf(original))
+  spy.mockRestore()
   const [item] = await listed('sales')
   await site.call('PUT', `attention/${item.id}/acknowledgement`, {})
   expect(codesOf(await fire('sales'))).toEqual([])

@@ -78,7 +78,7 @@ async function compareWithHistory(
   if (schedule === null) return notCompared
   const values = valuesOf(schedule, run.plan)
   const readsInterval = includesInterval(await findTimesRead(run.plan, store, values))
-  if (!isOrdinaryRun(run, schedule, readsInterval)) return notCompared
+  if (!isOrdinaryRun(run, queued, schedule, readsInterval)) return notCompared
   const observed = await observeTables(run, values, (uri) =>
     unlessUnreadable(readSidecar(uri, artifacts), null),
   )
@@ -99,10 +99,17 @@ async function compareWithHistory(
 }
 
 /** A run that catches up, or that loads a longer or shorter interval than usual, is expected to differ. */
-function isOrdinaryRun({ head }: RunRecord, schedule: ScheduleRecord, readsInterval: boolean): boolean {
+function isOrdinaryRun(
+  { head }: RunRecord,
+  { isReplacement }: UnjudgedRun,
+  schedule: ScheduleRecord,
+  readsInterval: boolean,
+): boolean {
   const timetable = timetableOfSchedule(schedule)
   if (timetable === null || head.context === undefined) return true
   const [start, end] = [Date.parse(head.context.interval_start), Date.parse(head.context.interval_end)]
-  if ((timetable.next(end) ?? Infinity) <= head.createdAt) return false
+  // A replacement is as late as the run that began its work, however long afterwards it comes.
+  const { createdAt } = isReplacement ? (head.work ?? head) : head
+  if ((timetable.next(end) ?? Infinity) <= createdAt) return false
   return !readsInterval || (timetable.next(start) === end && timetable.previous(end) === start)
 }
