@@ -16,6 +16,8 @@ BEGIN
 	WHERE m.name = v_name AND r.id = NEW.run_id;
 	-- Batches take turns under the lock of written data sets, because two locks could be taken in opposite orders.
 	PERFORM pg_advisory_xact_lock(hashtext('celeriac.written_datasets'));
+	UPDATE model_days d SET is_withdrawn = true, is_worse = NULL, measured_at = coalesce(NEW.started_at, now())
+	WHERE d.name = v_name AND d.day >= NEW.result #>> '{model_days,withdrawn_from}' AND d.measured_at <= coalesce(NEW.started_at, now());
 	INSERT INTO model_days AS o (name, version, day, predictions, labels, loss, error, held_out, is_worse, metrics, measured_at)
 	SELECT DISTINCT ON (g.version, g.day) v_name, g.version, g.day, g.predictions, g.labels, g.loss, g.error,
 		coalesce(g.held_out, CASE
@@ -34,7 +36,8 @@ BEGIN
 	ON CONFLICT (name, version, day) DO UPDATE SET
 		predictions = excluded.predictions, labels = excluded.labels, loss = excluded.loss, error = excluded.error,
 		held_out = coalesce(excluded.held_out, CASE WHEN o.loss = excluded.loss THEN o.held_out END),
-		is_worse = coalesce(excluded.is_worse, o.is_worse), metrics = excluded.metrics, measured_at = excluded.measured_at
+		is_worse = coalesce(excluded.is_worse, o.is_worse), metrics = excluded.metrics, measured_at = excluded.measured_at,
+		is_withdrawn = false
 	WHERE o.measured_at <= excluded.measured_at AND (excluded.labels > 0 OR o.labels = 0);
 	RETURN NULL;
 END

@@ -61,6 +61,7 @@ const writtenDatasetSchema = z.object({
 
 const modelDaysSchema = z.object({
   name: z.string().min(1).max(400),
+  withdrawn_from: z.iso.date().optional(),
   days: z.array(
     z.object({
       version: z.int32().positive(),

@@ -174,7 +174,11 @@ export const writtenInFull = {
       warnings: [{ code: 'leakage', message: 'm', columns: ['c'] }],
       values: { shops: ['a'], share: 1 },
       values_form: { '.share': 'float' },
-      model_days: { name: 'm', days: [{ ...labelledDay, held_out: 1, worse: false, metrics: { rmse: 2 } }] },
+      model_days: {
+        name: 'm',
+        withdrawn_from: '2027-01-06',
+        days: [{ ...labelledDay, held_out: 1, worse: false, metrics: { rmse: 2 } }],
+      },
       written_dataset: {
         id: 8,
         name: 'orders',

@@ -40,6 +40,6 @@ export interface ModelMonitoring {
     readonly version?: number | undefined
     readonly limit: number
   }): Promise<readonly ModelDay[]>
-  /** The latest labelled day of each version that is not archived, newest first. */
+  /** The latest labelled day of each version that is not archived, newest first. `label_delay` withdraws younger days. */
   listLatestModelDays(limit: number): Promise<readonly (ModelDay & { readonly isServing: boolean })[]>
 }

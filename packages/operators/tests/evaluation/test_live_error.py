@@ -28,11 +28,11 @@ def day_of(ms):
 class Served:
     """Version 2 of a model, and the files that a scheduler would write for it."""
 
-    def __init__(self, workspace, classes=None, held_out=None, inputs=()):
+    def __init__(self, workspace, classes=None, held_out=None, inputs=(), **more):
         self.workspace, self.uri = workspace, workspace.table(pa.table({"x": [1]}))["uri"]
         kind = {str: "string", bool: "boolean"}.get(type(classes and classes[0]), "number")
         signature = {"inputs": list(inputs), "outputs": [{"name": "predict_result", "type": kind}]}
-        sidecar = {"classes": classes, "metrics": held_out or {}, "signature": signature}
+        sidecar = {"classes": classes, "metrics": held_out or {}, "signature": signature, **more}
         storage.write_bytes(uris.join(self.uri, "sidecar.json"), json.dumps(sidecar).encode())
 
     def write(self, prefix, lines):
@@ -196,3 +196,52 @@ def test_honest_resamples_are_not_worse_and_shuffled_labels_always_are(loss, hel
     held = [HeldOut(draw_losses(held_rows).mean(), held_rows) for _ in range(200)]
     assert sum(is_worse(draw_losses(live_rows), each) for each in held) <= 1
     assert all(is_worse(draw_losses(live_rows, rng.permutation), each) for each in held)
+
+    def spoil(losses, count):
+        losses[:count] = {"mae": 10 ** rng.uniform(2, 9), "log_loss": 36, "error_rate": 1}[loss]
+        return losses
+
+    assert sum(is_worse(spoil(draw_losses(live_rows), 1), each) for each in held) <= 1
+    for count in (1, 3):
+        assert all(is_worse(spoil(draw_losses(live_rows, rng.permutation), count), each) for each in held)
+
+
+RANGE = {"label_range": {"min": 0, "max": 60, "plausible": [-180, 240]}}
+
+
+@pytest.mark.parametrize(("known", "shift", "bad"), [({}, 5, 1), (RANGE, 5, 1), (RANGE, 0, 30), ({}, 0, 1)])
+def test_a_few_bad_labels_neither_hide_nor_fake_a_worse_model(workspace, known, shift, bad):
+    served, rng = Served(workspace, held_out={"mae": 0.81, "rows": 500}, **known), np.random.default_rng(1)
+    labels = [*[99_999] * bad, *(30 + shift + rng.normal(size=800 - bad))]
+    served.predict(START, [(str(row), 30) for row in range(800)])
+    served.label(START, [(str(row), label) for row, label in enumerate(labels)])
+    result = served.run("monitor_model")
+    assert result.metrics["worse"] == (shift > 0)
+    if known:
+        assert result.metrics["error"] == pytest.approx(np.abs(np.array(labels[bad:]) - 30).mean())
+        assert "99999" in warnings_of(result)["unusable_labels"]
+
+
+def test_labels_in_another_unit_are_not_left_out(workspace):
+    served = Served(workspace, held_out={"mae": 0.81}, **RANGE)
+    served.predict(START, [(str(row), 30) for row in range(300)])
+    served.label(START, [(str(row), 1_800 + row) for row in range(300)])
+    assert served.run("monitor_model").metrics["worse"] == 1
+
+
+def test_one_bad_label_among_the_held_out_rows_hides_nothing(workspace):
+    served = Served(workspace, held_out={"mae": 0.81 + 99_999 / 500, "max_error": 99_999.81, "rows": 500})
+    served.predict(START, [(str(row), 30) for row in range(300)])
+    served.label(START, [(str(row), 35 + row % 2) for row in range(300)])
+    result = served.run("monitor_model")
+    assert (result.metrics["worse"], result.metrics["held_out"]) == (1, pytest.approx(0.81))
+
+
+def test_days_that_a_run_may_not_judge_are_withdrawn(workspace):
+    served, today = Served(workspace, held_out={"mae": 1}), dt.datetime.now(dt.UTC).date()
+    rows = {"label": [1, 9], "predict_result": [1, 1], "on": [today - dt.timedelta(20), dt.date(2099, 1, 1)]}
+    result = served.run("monitor_model", workspace.table(pa.table(rows)), time="on")
+    assert [day["error"] for day in result.raw["model_days"]["days"]] == [0]
+    assert "2099-01-01" in warnings_of(result)["unusable_labels"]
+    withdrawn = served.run("monitor_model", label_delay="14d").raw["model_days"]["withdrawn_from"]
+    assert today - dt.date.fromisoformat(withdrawn) in (dt.timedelta(14), dt.timedelta(13))

@@ -64,4 +64,5 @@ export const migrationNames: readonly string[] = [
   '0061_model_verdicts',
   '0062_call_tags',
   '0063_serving_changes',
+  '0064_withdrawn_days',
 ]

@@ -196,6 +196,8 @@ export const modelDays = pgTable(
     error: doublePrecision('error'),
     heldOut: doublePrecision('held_out'),
     isWorse: boolean('is_worse'),
+    /** A later measurement has found this day too young to judge. */
+    isWithdrawn: boolean('is_withdrawn').notNull().default(false),
     metrics: jsonb('metrics').$type<Readonly<Record<string, number>>>().notNull(),
     measuredAt: instant('measured_at').notNull(),
   },

@@ -12,7 +12,13 @@ import {
   writeTasks,
 } from './store-fixture.ts'
 
-async function measure(store: Store, name: string, startedAt: number, given: readonly JsonObject[]) {
+async function measure(
+  store: Store,
+  name: string,
+  startedAt: number,
+  given: readonly JsonObject[],
+  more: JsonObject = {},
+) {
   const usual = {
     version: 2,
     day: '2027-01-01',
@@ -23,7 +29,7 @@ async function measure(store: Store, name: string, startedAt: number, given: rea
     metrics: {},
   }
   const days = given.map((day) => ({ ...usual, ...day }))
-  const result = { outputs: {}, metrics: {}, compat: [], model_days: { name, days } }
+  const result = { outputs: {}, metrics: {}, compat: [], model_days: { name, days, ...more } }
   const done = { ...succeededTask(runningTask(readyTask(0))), startedAt, result }
   return writeTasks(store, await aRun(store), pendingTask(0), [done])
 }
@@ -47,6 +53,23 @@ export function exerciseModelMonitoring(use: () => StoreUnderTest): void {
     await measure(store, name, 1_000, [{ version: 1 }, {}])
     const days = await store.listLatestModelDays(100)
     expect(days.filter((day) => day.name === name && day.isServing)).toMatchObject([{ version: 1 }])
+  })
+
+  test('the latest day is one that the latest measurement may judge', async () => {
+    const { store } = use()
+    const name = await aModel(store, 2)
+    const findLatest = async () => (await store.listLatestModelDays(100)).find((day) => day.name === name)
+    const [old, young] = [{ worse: false }, { day: '2027-01-20', worse: true }]
+    await measure(store, name, 1_000, [old, young])
+    await measure(store, name, 2_000, [old], { withdrawn_from: '2027-01-22' })
+    await measure(store, name, 500, [], { withdrawn_from: '2027-01-01' })
+    expect(await findLatest()).toMatchObject({ day: young.day, isWorse: true })
+    await measure(store, name, 3_000, [old], { withdrawn_from: '2027-01-06' })
+    expect(await findLatest()).toMatchObject({ day: '2027-01-01', isWorse: false })
+    await measure(store, name, 4_000, [], { withdrawn_from: '2026-12-01' })
+    expect(await findLatest()).toBeUndefined()
+    await measure(store, name, 5_000, [{ day: young.day }], { withdrawn_from: young.day })
+    expect(await findLatest()).toMatchObject({ day: young.day, isWorse: null })
   })
 
   test('a success stores the days of existing versions, and only a later measurement replaces them', async () => {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -18,7 +19,8 @@ from ..drift.model_review import review_model
 from ..drift.reference import build_input_reference, build_score_reference
 from ..drift.score_histogram import Sampler
 from ..drift.spaced_rows import SpacedRows
-from ..errors import OperatorError
+from ..errors import ArtifactNotFound, OperatorError
+from ..evaluation.live_error import describe_label_range
 from ..imported.pyfunc.answers import TOLERANCE, are_close
 from ..runtime.compat import zip
 from ..runtime.extras import import_extra
@@ -92,6 +94,9 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "score_histogram": build_score_reference(ctx, model, sampler),
         "input_histograms": build_input_reference(model, chain, raw, accepted["inputs"], sampler),
     }
+    if model.is_regression:
+        with suppress(ArtifactNotFound):
+            lineage |= describe_label_range(read_sidecar(model.sidecar["fitted_on"]), model.sidecar.get("target"))
     verify(
         model,
         chain,

@@ -5,6 +5,8 @@ from __future__ import annotations
 import datetime as dt
 import json
 import math
+import os
+import tempfile
 from collections import Counter, deque
 from collections.abc import Iterator
 from typing import Any
@@ -12,14 +14,18 @@ from typing import Any
 import numpy as np
 import pandas as pd
 import pyarrow as pa
+import pyarrow.parquet as pq
 
 from ..artifacts.tables import read_sidecar
 from ..context import Context
 from ..data.prediction_log import find_period, open_log, select_columns
 from ..errors import InvalidInput
 from ..evaluation import live_error
+from ..runtime.heap import release_free_memory
+from ..sql.engine import read_batches
 from ..tabular.columns import label_text, require
 from .algo_local_load_model import require_pin
+from .algo_local_read_predictions import BATCH_ROWS
 
 Json = dict[str, Any]
 # A version, a day, the number of its predictions, and its labelled rows under the column names of the log.
@@ -44,21 +50,42 @@ def run(ctx: Context) -> None:
     writer.write(pa.Table.from_pylist([day | day["metrics"] for day in days], schema))
     ctx.end_table(0, writer, {})
     if not ctx.is_dry_run:
-        ctx.record_model_days({"name": pin["name"], "days": days[-RECORDED_DAYS:]})
+        recorded = {"name": pin["name"], "days": days[-RECORDED_DAYS:], "withdrawn_from": find_withdrawn_day(ctx)}
+        ctx.record_model_days(recorded)
+
+
+def find_withdrawn_day(ctx: Context) -> str:
+    """Earlier measurements from this day on rest on labels that came too soon, or on a date in the future."""
+    _, end = find_period(ctx)
+    # A local date can be a day ahead of UTC.
+    start = dt.datetime.now(dt.timezone.utc).timestamp() + 2 * 86_400 if end is None else max(0, end / 1_000)
+    return dt.datetime.fromtimestamp(start, dt.timezone.utc).date().isoformat()
 
 
 def split_log(ctx: Context, pin: Json, deployment: Json) -> Iterator[Day]:
-    with open_log(ctx, pin["name"]) as database:
-        own, _ = select_columns(database, deployment)
-        names = [name for name in own if name in ("label", "predict_result") or name.startswith(PROBABILITY)]
-        day = "epoch_ms(time)::DATE::VARCHAR AS day"
-        cells = ", ".join(f"{own[name]} AS c{index}" for index, name in enumerate(names))
-        labelled = f"SELECT {day}, version, {cells} FROM log WHERE label IS NOT NULL ORDER BY time, place"
-        database.execute(f"CREATE TABLE labelled AS {labelled}")
-        counts = database.execute(f"SELECT {day}, version, count(*) FROM log GROUP BY ALL ORDER BY ALL").fetchall()
+    """The labelled rows pass through a file, so that the database has freed its memory before they are measured."""
+    with tempfile.TemporaryFile(dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as file:
+        with open_log(ctx, pin["name"], has_inputs=False) as database:
+            own, _ = select_columns(database, deployment)
+            names = [name for name in own if name in ("label", "predict_result") or name.startswith(PROBABILITY)]
+            day = "epoch_ms(time)::DATE::VARCHAR AS day"
+            counts = database.sql(
+                f"SELECT {day}, version, count(*) FROM predictions GROUP BY ALL ORDER BY ALL"
+            ).fetchall()
+            cells = {f"c{index}": own[name] for index, name in enumerate(names)}
+            selected = ", ".join(f"{cell} AS {alias}" for alias, cell in cells.items())
+            labelled = f"SELECT {day}, version, {selected} FROM log WHERE label IS NOT NULL ORDER BY time, place"
+            reader = database.sql(labelled).to_arrow_reader(BATCH_ROWS)
+            with pq.ParquetWriter(file, reader.schema) as writer:
+                for batch in read_batches(reader):
+                    writer.write_batch(batch)
+        release_free_memory()
         for date, version, count in counts:
-            query = "SELECT * EXCLUDE (day, version) FROM labelled WHERE day = ? AND version = ?"
-            yield version, date, count, database.execute(query, [date, version]).df().set_axis(names, axis=1)
+            wanted = [("day", "=", date), ("version", "=", version)]
+            rows = pq.read_table(file, columns=list(cells), filters=wanted, read_dictionary=list(cells))
+            frame = rows.to_pandas(self_destruct=True).set_axis(names, axis=1)
+            pa.default_memory_pool().release_unused()
+            yield version, date, count, frame
 
 
 def split_table(ctx: Context, pin: Json, deployment: Json) -> Iterator[Day]:
@@ -92,6 +119,10 @@ def split_table(ctx: Context, pin: Json, deployment: Json) -> Iterator[Day]:
     rows["time"] = times.dt.floor("D")
     if end is not None:
         rows = rows[times <= pd.Timestamp(end, unit="ms", tz="UTC")]
+    elif (is_future := times >= pd.Timestamp(find_withdrawn_day(ctx), tz="UTC")).any():
+        message = f"rows dated in the future were left out: {is_future.sum():,}, such as {times.max().date()}"
+        ctx.warn("unusable_labels", message)
+        rows = rows[~is_future]
     for (start, version), group in rows.groupby(["time", "version"]):
         if (day := start.date().isoformat()) >= first_day:
             yield int(version), day, len(group), group[group["label"].notna()]
@@ -139,10 +170,10 @@ class Monitor:
         shares = {name.removeprefix(PROBABILITY): rows[name].to_numpy(float) for name in scored}
         if self._is_numeric:
             truth, predicted = (pd.to_numeric(each, errors="coerce").to_numpy(float) for each in pair)
-            usable = np.isfinite(truth - predicted)
+            usable = np.isfinite(truth - predicted) & ~live_error.find_slips(truth, self._deployment)
         else:
             classes = list(shares) or self._classes
-            truth, predicted = (live_error.spell_classes(each, classes).to_numpy(object) for each in pair)
+            truth, predicted = (live_error.spell_classes(each, classes) for each in pair)
             # The scheduler has checked the labels of the log against the classes of all versions.
             is_checked = not self._ctx.has_input(0) or not classes
             usable = np.isin(truth, [*classes, *self._classes]) | is_checked

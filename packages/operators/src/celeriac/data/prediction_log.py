@@ -58,7 +58,7 @@ def find_period(ctx: Context) -> tuple[str, int | None]:
 
 
 @contextlib.contextmanager
-def open_log(ctx: Context, name: str) -> Iterator[DuckDBPyConnection]:
+def open_log(ctx: Context, name: str, *, has_inputs: bool = True) -> Iterator[DuckDBPyConnection]:
     """A database for `select_columns`, whose view `log` has the predictions of the period."""
     if ctx.artifact_root is None:
         raise OperatorError("the task names no artifact store")
@@ -72,8 +72,9 @@ def open_log(ctx: Context, name: str) -> Iterator[DuckDBPyConnection]:
                     source = (
                         f"read_json(?, format = 'newline_delimited', columns = {fields}, hive_partitioning = false)"
                     )
-                    database.execute(f"INSERT INTO {table} FROM {source}", [own])
-            database.execute(_JOIN + ("" if end is None else f"WHERE p.time <= {end}"))
+                    cells = "*" if has_inputs or table == "labels" else "* REPLACE (NULL AS inputs)"
+                    database.execute(f"INSERT INTO {table} SELECT {cells} FROM {source}", [own])
+            database.execute(_JOIN + ("" if end is None else f"; DELETE FROM predictions WHERE time > {end}"))
             _report_unknown_keys(ctx, database)
             yield database
 
@@ -116,9 +117,7 @@ def select_columns(database: DuckDBPyConnection, deployment: Json) -> tuple[dict
 
     Types follow the version's signature, unless another version has logged values that do not fit it.
     """
-    structures = "json_group_structure(answer), json_group_structure(inputs), json_group_structure(label)"
-    [found] = database.execute(f"SELECT {structures} FROM log").fetchall()
-    answer, inputs, label = (json.loads(text or '"NULL"') for text in found)
+    answer, inputs, label = (_find_structure(database, field) for field in ("answer", "inputs", "label"))
     answer, inputs = (each if isinstance(each, dict) else {} for each in (answer, inputs))
     signature, classes = deployment["signature"], deployment.get("classes")
     result = signature["outputs"][0] | {"integer": bool(classes)}
@@ -131,6 +130,17 @@ def select_columns(database: DuckDBPyConnection, deployment: Json) -> tuple[dict
     own["label"] = _extract("label", [], label, result)
     specs = {spec["name"]: spec for spec in signature["inputs"]}
     return own, {name: _extract("inputs", [name], kind, specs.get(name, {})) for name, kind in inputs.items()}
+
+
+def _find_structure(database: DuckDBPyConnection, field: str) -> Any:
+    """`json_group_structure` joins its rows into one text in memory, so it gets one example of each name and type."""
+    source, place = ("log", "place") if field == "label" else ("predictions", "rowid")
+    examples = f"SELECT first({field}) AS example, min({place}) AS place FROM {source} GROUP BY json_structure({field})"
+    if field != "label":
+        examples = f"""SELECT json_object(part.key, first(part.value)) AS example, min((place, part.id)) AS place
+          FROM ({examples}), json_each(example) part GROUP BY part.key, json_structure(part.value)"""
+    [(found,)] = database.execute(f"SELECT json_group_structure(example) FROM ({examples} ORDER BY place)").fetchall()
+    return json.loads(found or '"NULL"')
 
 
 def _extract(field: str, steps: list[str], found: object, spec: Json) -> str:

@@ -17,6 +17,9 @@ JUDGED_DAYS = 7
 LEAST_LABELS = 200
 MARGIN = 0.2
 STANDARD_ERRORS = 3
+CAPPED_LOSSES = (1, 3, 9)
+FAR_WIDTHS = 3
+MOST_FAR_SHARE = 0.05
 
 
 class HeldOut(NamedTuple):
@@ -32,6 +35,17 @@ class Measured(NamedTuple):
 
 
 def is_worse(losses: Floats, held_out: HeldOut) -> bool:
+    """Caps the largest losses, because a few bad labels would inflate both the mean and its standard error.
+
+    Each cap is twice the next loss, which leaves an honest tail as it is. A cap only lowers the mean, so any that
+    shows a difference is enough.
+    """
+    most = min(max(CAPPED_LOSSES), len(losses) // 50)
+    largest = np.sort(np.partition(losses, -most - 1)[-most - 1 :])[::-1]
+    return any(_exceeds(np.minimum(losses, 2 * largest[count]), held_out) for count in CAPPED_LOSSES if count <= most)
+
+
+def _exceeds(losses: Floats, held_out: HeldOut) -> bool:
     error = float(losses.mean())
     if error <= (1 + MARGIN) * held_out.error:
         return False
@@ -42,16 +56,37 @@ def is_worse(losses: Floats, held_out: HeldOut) -> bool:
 
 
 def find_held_out(deployment: dict[str, Any], loss: str) -> HeldOut | None:
-    """The SQL function `record_model_days` has the same rule for the versions that a run has not pinned."""
+    """The SQL function `record_model_days` has a simpler rule for the versions that a run has not pinned."""
     metrics = deployment.get("metrics") or {}
     value = metrics.get("accuracy" if loss == "error_rate" else loss)
     # An evaluation of one class against several others measures an easier problem.
     if value is None or ("tp" in metrics and len(deployment.get("classes") or []) > 2):
         return None
-    return HeldOut(1 - value if loss == "error_rate" else value, metrics.get("rows") or math.inf)
+    rows, largest = metrics.get("rows") or math.inf, metrics.get("max_error")
+    # One bad label among the held-out rows would excuse any live error.
+    if loss == "mae" and largest and rows >= LEAST_LABELS / 4 and value * rows / 2 < largest <= value * rows:
+        return HeldOut((value * rows - largest) / (rows - 1), rows - 1)
+    return HeldOut(1 - value if loss == "error_rate" else value, rows)
 
 
-def spell_classes(values: pd.Series[Any], classes: list[str]) -> pd.Series[Any]:
+def describe_label_range(training: dict[str, Any], target: str | None) -> dict[str, Any]:
+    """What a regression records of its labels, from the sidecar of its table. The scheduler reads `plausible` too."""
+    column: dict[str, Any] = next((each for each in training["columns"] if each["name"] == target), {})
+    low, high = column.get("min"), column.get("max")
+    if not isinstance(low, int | float) or not isinstance(high, int | float) or not 0 < high - low < 1e300:
+        return {}
+    margin = FAR_WIDTHS * (high - low)
+    return {"label_range": {"min": low, "max": high, "plausible": [low - margin, high + margin]}}
+
+
+def find_slips(truth: Floats, deployment: dict[str, Any]) -> NDArray[np.bool_]:
+    """Labels far outside the training range, if they are few. Many of them are a real change, and must count."""
+    low, high = deployment.get("label_range", {}).get("plausible", (-math.inf, math.inf))
+    far = (truth < low) | (truth > high)
+    return far & (far.sum() <= max(1, MOST_FAR_SHARE * len(truth)))
+
+
+def spell_classes(values: pd.Series[Any], classes: list[str]) -> NDArray[Any]:
     """Gives 1, 1.0, "1" and true the text of the class that they mean. Other values keep their own text."""
 
     def fold(text: str) -> str:
@@ -59,10 +94,10 @@ def spell_classes(values: pd.Series[Any], classes: list[str]) -> pd.Series[Any]:
         return {"true": "1", "false": "0"}.get(plain, plain)
 
     folded = {fold(name): name for name in classes}
-    texts = {value: label_text(value) for value in values.unique()}
-    return values.map(
-        {value: text if text in classes else folded.get(fold(text), text) for value, text in texts.items()}
-    )
+    # Millions of rows share a few texts.
+    codes, distinct = pd.factorize(values)
+    texts = [text if text in classes else folded.get(fold(text), text) for text in map(label_text, distinct.tolist())]
+    return np.array(texts, object)[codes]
 
 
 def measure_numbers(truth: Floats, predicted: Floats) -> Measured:

@@ -4,7 +4,8 @@ import { epochMs } from '../../schema/columns.ts'
 import { modelDays, models, modelVersions } from '../../schema/index.ts'
 import { modelNotFound } from './model-summary.ts'
 
-const dayColumns = { ...getTableColumns(modelDays), measuredAt: epochMs(modelDays.measuredAt) }
+const { isWithdrawn: _isWithdrawn, ...storedColumns } = getTableColumns(modelDays)
+const dayColumns = { ...storedColumns, measuredAt: epochMs(modelDays.measuredAt) }
 
 export const findPredictionLog: Operation<'findPredictionLog'> = async (database, name) => {
   const [found] = await database.query((db) =>
@@ -43,11 +44,12 @@ export const listLatestModelDays: Operation<'listLatestModelDays'> = async (data
   // The recursion takes one entry of `model_days_labelled` for each version, however many days it has.
   const isLatest = sql`model_days.ctid = any(array(
     with recursive latest as (
-      (select ctid as place, name, version from model_days where labels > 0 order by 2 desc, 3 desc, day desc limit 1)
+      (select ctid as place, name, version from model_days where labels > 0 and not is_withdrawn order by 2 desc, 3 desc, day desc limit 1)
       union all
       select n.* from latest l cross join lateral (
         select d.ctid, d.name, d.version from model_days d
-        where d.labels > 0 and (d.name, d.version) < (l.name, l.version) order by 2 desc, 3 desc, d.day desc limit 1
+        where d.labels > 0 and not d.is_withdrawn and (d.name, d.version) < (l.name, l.version)
+        order by 2 desc, 3 desc, d.day desc limit 1
       ) n
     ) select place from latest
   ))`
