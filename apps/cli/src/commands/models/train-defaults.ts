@@ -2,13 +2,6 @@
 import type { Client } from '@celeriac/client'
 import type { DatasetView } from '@celeriac/contracts/http'
 import { isMapping } from '@celeriac/core'
-import { isDeepStrictEqual } from 'node:util'
-import type { RemoteFlags } from '../../cli.ts'
-import { findUploads, provideFile, retryIfNameTaken } from '../../datasets/provide-file.ts'
-import { readingQuery } from '../../datasets/reading-flags.ts'
-import { doubtLines } from '../../datasets/reading-lines.ts'
-import { uploadDataset } from '../../datasets/upload-dataset.ts'
-import type { Io } from '../../io.ts'
 
 export interface TrainingRequest {
   readonly algorithm: string | readonly string[] | undefined
@@ -30,29 +23,6 @@ const mostClasses = 20
 
 const heldOutShare = 0.2
 const tinyRows = 200
-
-/** With reading options, the file becomes a data set of its own, so that an earlier upload stays as others read it. */
-export async function provideTrainingFile(
-  client: Client,
-  file: string,
-  flags: RemoteFlags,
-  io: Io,
-): Promise<DatasetView> {
-  const options = Object.entries(readingQuery(flags)).flatMap(([name, values = []]) =>
-    [values].flat().map((value) => ({ name, value })),
-  )
-  if (options.length === 0) return provideFile(client, file, flags, io)
-  const dataset = await retryIfNameTaken(async () => {
-    const { name: usual, namesakes, same, variants, variantName } = await findUploads(client, file)
-    const name = namesakes.length === 0 ? usual : variantName
-    const earlier = [same, ...variants].find((each) =>
-      isDeepStrictEqual(new Set(each?.reading?.options), new Set(options)),
-    )
-    return earlier ?? uploadDataset(client, file, { ...flags, name, uniqueName: true }, io)
-  })
-  for (const doubt of dataset.reading?.doubts ?? []) for (const line of doubtLines(doubt, io)) io.err(line)
-  return dataset
-}
 
 /** Fills in the algorithm, the preparation and the split, unless the request has them. */
 export async function completeTraining(

@@ -7,6 +7,7 @@ import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../..
 import { usageFault } from '../../cli-fault.ts'
 import { withPlatform } from '../../client/with-platform.ts'
 import { resolveDataset } from '../../datasets/provide-file.ts'
+import { provideTrainingFile } from '../../datasets/provide-training-file.ts'
 import { readingFlags } from '../../datasets/reading-flags.ts'
 import { defineClientCommand } from '../../define-command.ts'
 import { trainingMetricsTable } from '../../output/metrics-table.ts'
@@ -19,7 +20,7 @@ import { refuseExisting, shellWord, writeNewFile } from '../dags/new-file.ts'
 import { probability } from '../options.ts'
 import { askFirstHeaders, settleHeldVersions } from './ask-first.ts'
 import { adviseNextStep, describeTask } from './train-advice.ts'
-import { completeTraining, provideTrainingFile, type TrainingRequest } from './train-defaults.ts'
+import { completeTraining, type TrainingRequest } from './train-defaults.ts'
 
 interface TrainFlags extends RemoteFlags {
   readonly algorithm?: string
