@@ -16,7 +16,7 @@ export const unreadable = (reason: string, cause?: unknown): AppError =>
 /** @param path of the value within the whole, as in `$.args[0]` */
 export const unwritable = (reason: string, path: string): AppError =>
   new AppError('BROKER_MESSAGE_UNENCODABLE', 'the value cannot be put into a message', {
-    details: { reason, path },
+    details: { reason, path: path.length > 100 ? `${path.slice(0, 80)}…` : path },
   })
 
 export const tooDeep = (maxDepth: number): string => `it nests deeper than ${maxDepth} levels`

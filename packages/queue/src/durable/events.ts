@@ -1,6 +1,6 @@
 /** An event's journal holds its value. A refusal may follow, then a corrected value, and so on. */
 import { decodeJson, encodeJson } from '@celeriac/celery'
-import { AppError, type JournalContents, type JournalEntry } from '@celeriac/core'
+import { AppError, isAppError, type JournalContents, type JournalEntry } from '@celeriac/core'
 import type { Sendable } from '../app/sendable.ts'
 import type { AppJournal } from '../journal/app-journal.ts'
 import { digest, keptMs } from './journal-records.ts'
@@ -47,6 +47,16 @@ export async function refuseEvent(journal: AppJournal, name: string, text: strin
   await journal.write({ key, action: 'put', entries, keepMs: keptMs.event })
 }
 
+function encodeValue(name: string, value: Sendable): string {
+  try {
+    return encodeJson(value, { nonFinite: 'write' })
+  } catch (cause) {
+    if (!isAppError(cause)) throw cause
+    const message = `the value of the event ${JSON.stringify(name)} cannot be stored: ${String(cause.details['reason'])}`
+    throw new AppError(cause.code, message, { details: cause.details, cause })
+  }
+}
+
 /**
  * Stores an event and wakes the calls that wait for it. Resolves with false if it has a value that no call has refused.
  * @throws AppError CONFIG_INVALID, BROKER_MESSAGE_UNENCODABLE, STORE_UNAVAILABLE
@@ -58,7 +68,7 @@ export async function emitEvent(journal: AppJournal, name: string, value: Sendab
       'CONFIG_INVALID',
       `an event needs a name of 1 to ${journalLimits.nameLength} characters`,
     )
-  const text = encodeJson(value, { nonFinite: 'write' })
+  const text = encodeValue(name, value)
   if (text === 'null')
     throw new AppError(
       'CONFIG_INVALID',

@@ -31,6 +31,10 @@ it('delivers an early or a later event, keeps the first value, and remembers a t
   ])
   expect([await app.emit('early', 1), await app.emit('early', 2)]).toEqual([true, false])
   await expect(app.emit('other', null)).rejects.toThrow('cannot be null')
+  await expect(app.emit('deep', JSON.parse('['.repeat(600) + ']'.repeat(600)))).rejects.toMatchObject({
+    message: expect.stringMatching(/event "deep".* 500 levels/),
+    details: { path: expect.stringMatching(/^.{80}…$/) },
+  })
   const result = await start()
   await queue.drain()
   await app.emit('missed', 3)

@@ -88,7 +88,7 @@ def _find_rounded(value: Any) -> decimal.Decimal | None:
 def to_json(value: Any, place: str, level: int = 0) -> Any:
     """`value` made of dict, list, str, int, float, bool and None, also in its keys. `place` names it in errors."""
     if level > MOST_LEVELS:
-        raise InvalidValue(f"{place} is nested more than {MOST_LEVELS} levels deep, or contains itself")
+        raise InvalidValue(f"{place[:80]}… is nested more than {MOST_LEVELS} levels deep, or contains itself")
     is_container = isinstance(value, Sized) and not isinstance(value, str) and getattr(value, "ndim", 1) != 0
     if is_container and len(value) > MOST_BYTES:  # Converting a large table first would take long.
         raise _too_large(place, f"{len(value):,} items")
