@@ -17,7 +17,8 @@ export const readingDoubts = {
     'A column has values such as `paid` and `Paid`. Spell them alike, or declare it as `string` in `types`.',
   decimal_or_thousands: 'The point in `1.250` may separate decimals or thousands. Set `decimal`.',
   written_numbers: 'Numbers such as `"3,677,472"` or `"2,5"` stay text. Set `decimal` and `thousands`.',
-  amounts: 'Amounts such as `12%`, `$15` or `(3.25)` stay text. Convert them with `cast`.',
+  amounts:
+    'Amounts such as `12%`, `$15` or `(3.25)` stay text. Upload with `types=price:amount`, or convert them with `cast`.',
   written_dates: 'Dates such as `31.01.2024` stay text. Set `date_format`, or `types` for nanosecond times.',
   day_or_month: 'Dates such as `01/02/2024` are ambiguous, and stay text. Set `date_format`.',
   written_booleans: 'Words such as `yes` and `no` stay text. Declare the column as `bool` in `types`.',
@@ -144,6 +145,8 @@ export const warningCodes = {
       'A pandas index or a date is not used as a feature. Name the index in `x_cols`, or convert dates with `date_parts`.',
     algorithm_not_ranked:
       'One algorithm of a comparison failed, so the ranking lacks it. Fix the cause that the message names, or take it off the list.',
+    many_classes:
+      'A text target has a hundred or more different values, and each counts as a class. If they are numbers, read them as numbers.',
     rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
   },
   Verdicts: verdicts,

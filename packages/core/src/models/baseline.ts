@@ -13,6 +13,8 @@ export interface BaselineComparison {
 export function compareWithBaseline(metrics: Readonly<Record<string, unknown>>): BaselineComparison | null {
   for (const prefix of ['', 'cv_']) {
     const beats = metrics[`${prefix}beats_baseline`]
+    // Among hundreds of classes, almost any model beats always giving one answer.
+    if (beats === 1 && 'many_classes' in metrics) return null
     const outcome = beats === 1 ? 'better' : beats === 0 ? 'no_better' : 'undecided'
     const pairs = (['rmse', 'accuracy', 'balanced_accuracy'] as const).flatMap(
       (metric): BaselineComparison[] => {

@@ -149,6 +149,9 @@ class AttemptContext:
             if len(warnings) < MOST_WARNINGS:
                 warnings.append(warning)
 
+    def has_warned(self, code: str) -> bool:
+        return any(each["code"] == code for each in self._result.get("warnings", []))
+
     def compat(self, records: Iterable[dict[str, Any]]) -> None:
         """Records how parameters of 2018 were mapped."""
         self._result["compat"].extend(records)

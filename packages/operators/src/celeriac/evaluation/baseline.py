@@ -6,7 +6,7 @@ Everything follows from sums that an evaluation has anyway, so Spark needs no fu
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -18,6 +18,7 @@ from . import binary_metrics, multiclass_metrics
 LEAST_SKILL = 0.05
 FEWEST_ROWS = 100
 USEFUL_AUC = 0.6
+MANY_CLASSES = 100
 _COUNTED = ("accuracy", "precision", "recall", "f1", "weighted_f1", "kappa")
 
 
@@ -98,7 +99,18 @@ def judge(ctx: Context, comparison: Comparison, rows: int, prefix: str = "") -> 
         ctx.value("baseline_label", comparison.label[:200])
     if comparison.skill is not None and comparison.skill < LEAST_SKILL and rows >= FEWEST_ROWS:
         ctx.warn("no_better_than_baseline", _describe_failure(comparison))
-    return comparison.to_metrics(prefix)
+    classes = [each for each in ctx.table(0).sidecar.get("classes") or () if isinstance(each, str)]
+    is_crowded = len(classes) >= MANY_CLASSES or ctx.has_warned("many_classes")
+    return comparison.to_metrics(prefix) | ({"many_classes": 1} if is_crowded else {})
+
+
+def warn_of_many_classes(ctx: Context, labels: Collection[object], target: str) -> None:
+    if (count := sum(isinstance(label, str) for label in labels)) >= MANY_CLASSES:
+        ctx.warn(
+            "many_classes",
+            f'The target "{target}" has {count} different texts, and the model learns each as a class. '
+            "If they stand for numbers, read the column as numbers. Otherwise merge rare classes.",
+        )
 
 
 def _describe_failure(comparison: Comparison) -> str:
