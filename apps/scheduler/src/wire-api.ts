@@ -1,3 +1,4 @@
+import { maxDatasetBytes } from '@celeriac/contracts'
 import type { Broker, TaskHistoryStore } from '@celeriac/core'
 import { type Engine, type LockWatch, type WorkerRegistry, explainView } from '@celeriac/engine'
 import { newId, type reportArtifactStore, systemClock, type Logger } from '@celeriac/runtime'
@@ -26,7 +27,6 @@ import type { SchedulerParts } from './scheduler-parts.ts'
 import { createConnectionLookups } from './fleet/connection-lookups.ts'
 import { ModelSwitch } from './models/model-switch.ts'
 
-const maxDatasetBytes = 4 * 1024 ** 3
 const maxModelBytes = 1024 ** 3
 
 interface Components {

@@ -10,8 +10,8 @@ export interface TableCells {
   readonly columns: readonly string[]
   /** The cells of a text file stay text, so that codes keep their digits. */
   readonly batches: AsyncIterable<Rows> | Iterable<Rows>
-  /** Reads the numbers of a column that one bad cell has made text, and that therefore still has the file's notation. */
-  readonly numberReaderAt?: (position: number) => CellReader | undefined
+  /** Reads the numbers of a column. Where the model `hasAmounts`, it leaves those that the file does not settle. */
+  readonly numberReaderAt?: (position: number) => (text: string, hasAmounts: boolean) => string | null
 }
 
 const pageRows = 50_000
@@ -36,7 +36,12 @@ export async function readCells({
     return {
       columns: columns.map(({ name }) => name),
       batches: readPlainCsv(file.path, reading.delimiter),
-      numberReaderAt: (position) => (columns[position]?.type === 'string' ? readAny : undefined),
+      numberReaderAt: (position) => {
+        const { name = '', type } = columns[position] ?? {}
+        const isSettled = reading.thousands !== null || reading.declared.includes(name)
+        return (text, hasAmounts) =>
+          hasAmounts && !isSettled ? null : type === 'string' ? readAny(text) : text
+      },
     }
   }
   const readPage = (offset: number) =>

@@ -108,7 +108,7 @@ export async function readTable(
       ? await fromText(file, staging, rename, chooseOptions)
       : await fromWorkbook(file, staging, chooseOptions('xlsx'))
   const options = chooseOptions(text.origin.format)
-  const { rows, columns, dialect, notation, doubts, plainCopy } = await checkCsv(
+  const { rows, columns, dialect, notation, doubts, plainCopy, ...typed } = await checkCsv(
     text.file,
     rename,
     text.options,
@@ -124,7 +124,7 @@ export async function readTable(
     header,
     skipRows,
     skipFooter: options.skip_footer ?? 0,
-    declared: [...declaredTypes(options).keys()],
+    ...typed,
     options: givenOptions(options),
     isConverted: stored !== upload,
     doubts: [...text.doubts, ...doubts].slice(0, maxDoubts),

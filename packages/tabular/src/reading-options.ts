@@ -2,7 +2,7 @@
 import { readingOptionsSchema, type ReadingOptions } from '@celeriac/contracts'
 import type { DatasetReading, UploadOption } from '@celeriac/core'
 import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
-import type { ColumnType } from './cells/cell-form.ts'
+import type { DeclaredType } from './cells/cell-form.ts'
 import { dateDirectives, isDateFormat } from './cells/date-format.ts'
 import { decimalSign } from './cells/notation.ts'
 import { encodingNamed } from './formats/encoding-names.ts'
@@ -66,7 +66,7 @@ export function checkOptionsFor(format: DatasetReading['format'], options: Readi
 }
 
 /** Both the names that operators use and those that a data set shows are understood. */
-const typeNames = new Map<string, ColumnType>([
+const typeNames = new Map<string, DeclaredType>([
   ['int', 'integer'],
   ['integer', 'integer'],
   ['float', 'number'],
@@ -76,9 +76,12 @@ const typeNames = new Map<string, ColumnType>([
   ['date', 'datetime'],
   ['datetime', 'datetime'],
   ['string', 'string'],
+  ['amount', 'amount'],
+  ['amount_comma', 'amount_comma'],
+  ['amount_point', 'amount_point'],
 ])
 
-export const declaredTypes = ({ types = [] }: ReadingOptions): ReadonlyMap<string, ColumnType> =>
+export const declaredTypes = ({ types = [] }: ReadingOptions): ReadonlyMap<string, DeclaredType> =>
   new Map(
     types.map((text) => {
       const colon = text.lastIndexOf(':')
@@ -86,7 +89,7 @@ export const declaredTypes = ({ types = [] }: ReadingOptions): ReadonlyMap<strin
       if (colon > 0 && type !== undefined) return [text.slice(0, colon), type]
       throw optionFault(
         'types',
-        `${shownName(text)} is not column:type, with int, float, bool, datetime or string`,
+        `${shownName(text)} is not column:type, with int, float, amount, bool, datetime or string`,
       )
     }),
   )

@@ -74,11 +74,11 @@ test.each([
   expect(await uploaded(content, optionsOf(query))).toMatchObject({ types, stored, doubts: [] })
 })
 
-test.each(['12%', '$15', '"(1,250.00)"', '3.25-', '15 €', '１２'])(
-  'for %s the cast operator is suggested',
+test.each(['$15', '"(1,250.00)"', '3.25-', '15 €', '１２'])(
+  'for %s the type amount is suggested',
   async (cell) => {
     expect((await uploaded(`a\n1\n${cell}\n`)).doubts).toMatchObject([
-      { code: 'amounts', column: 'a', line: 3, message: expect.stringContaining('the operator cast') },
+      { code: 'amounts', column: 'a', line: 3, choices: [[{ name: 'types', value: 'a:amount' }]] },
     ])
   },
 )

@@ -4,7 +4,8 @@ import type { Io } from '../io.ts'
 import { legible, wrapped } from '../output/legible.ts'
 import { flagOf } from './reading-flags.ts'
 
-type Screen = Pick<Io, 'columns' | 'paint'>
+/** A command that takes the reading flags itself `omitsReading`, and prints the doubts that concern it. */
+type Screen = Pick<Io, 'columns' | 'paint'> & { readonly omitsReading?: boolean }
 
 const flagsOf = (options: DatasetReadingView['options']): string =>
   options.map(({ name, value }) => `${flagOf(name)} ${shellWord(legible(value))}`).join(' ')
@@ -16,19 +17,19 @@ export const describeOptions = ({ reading, rename }: Pick<DatasetView, 'reading'
     ...Object.entries(rename).map((pair) => ({ name: 'rename', value: pair.join(':') })),
   ])
 
-/** How the file of a data set was read, what is in doubt, and the flags that settle it. Without `name`, they use the id. */
+/** How the file of a data set was read, what is in doubt, and the flags that settle it. A `name` of digits would mean another id. */
 export function readingLines(
   { id, reading }: Pick<DatasetView, 'id' | 'reading'>,
   screen: Screen,
   name?: string,
 ): string[] {
-  if (!reading) return []
+  if (!reading || screen.omitsReading === true) return []
   const lines = [
     ...wrapped(`read as ${summary(reading)}`, screen),
-    ...reading.doubts.flatMap((doubt) => doubtLines(doubt, screen)),
+    ...reading.doubts.map((doubt) => doubtLine(doubt, screen)),
   ]
   if (reading.doubts.every(({ choices }) => choices.length === 0)) return lines
-  const target = name === undefined ? id : shellWord(legible(name))
+  const target = name === undefined || !Number.isNaN(Number(name)) ? id : shellWord(legible(name))
   const again = `  celeriac datasets add FILE --id ${target} --replace ${flagsOf(reading.options)}`
   return [...lines, 'to read the file differently, add these flags to', again.trimEnd()]
 }
@@ -66,10 +67,8 @@ function summary(reading: DatasetReadingView): string {
     .join(', ')
 }
 
-export function doubtLines({ column, line, message, choices }: ReadingDoubtView, screen: Screen): string[] {
+export function doubtLine({ column, line, message, choices }: ReadingDoubtView, screen: Screen): string {
   const place = column === null ? '' : `column "${column}"${line === null ? '' : `, line ${line}`}: `
-  return [
-    ...wrapped(`doubt: ${place}${message}`, screen).map((text) => screen.paint('yellow', text)),
-    ...choices.map((choice, index) => `  ${index === 0 ? 'try' : ' or'} ${flagsOf(choice)}`),
-  ]
+  const advice = choices.length === 0 ? '' : `; try ${choices.map(flagsOf).join(' or ')}`
+  return screen.paint('yellow', legible(`doubt: ${place}${message}`)) + advice
 }

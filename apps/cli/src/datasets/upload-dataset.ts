@@ -1,8 +1,11 @@
 import type { Client, QueryOf } from '@celeriac/client'
-import { datasetNameOf, fileNameHeader, type DatasetView } from '@celeriac/contracts/http'
+import { datasetNameOf, fileNameHeader, maxDatasetBytes, type DatasetView } from '@celeriac/contracts/http'
+import { showBytes } from '@celeriac/core'
 import { openAsBlob } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { requireReadableFile } from '../check-paths.ts'
+import { CliFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
 import { uploadProgress } from '../output/upload-progress.ts'
 import { readingQuery } from './reading-flags.ts'
@@ -11,11 +14,23 @@ export interface UploadFlags {
   readonly id?: number | string
   readonly name?: string
   readonly rename?: readonly string[]
+  readonly types?: readonly string[]
   readonly format?: string
   readonly replace?: boolean
   readonly uniqueName?: boolean
   readonly keepColumns?: boolean
   readonly optionsFrom?: string | number
+}
+
+/** Refuses a file that is too large before any of it is sent. Node.js 20 wraps the size of a blob at 4 GiB. */
+export async function openUpload(file: string, kind: string, maxBytes: number): Promise<Blob> {
+  await requireReadableFile(file)
+  if ((await stat(file)).size <= Math.min(maxBytes, 2 ** 32 - 1)) return openAsBlob(file)
+  const message = `the ${kind} ${file} exceeds the limit of ${showBytes(maxBytes)}`
+  throw new CliFault('invalid', message, {
+    code: 'VALIDATION_BODY_TOO_LARGE',
+    hint: 'split it into smaller files',
+  })
 }
 
 /** Streams a file to the server, with its progress on a terminal; nothing of it is held in memory. */
@@ -25,8 +40,7 @@ export async function uploadDataset(
   flags: UploadFlags,
   io: Io,
 ): Promise<DatasetView> {
-  await requireReadableFile(file)
-  const blob = await openAsBlob(file)
+  const blob = await openUpload(file, 'file', maxDatasetBytes)
   const format = flags.format ?? formatOfName(file)
   const name = flags.name ?? (typeof flags.id === 'string' ? undefined : datasetNameOf(file) || undefined)
   const { id, rename, replace } = flags

@@ -1,5 +1,10 @@
 import { receiveFile, type ArtifactLayout } from '@celeriac/artifacts'
-import { labelsBodySchema, type LabelReceiptView, type LabelsQuery } from '@celeriac/contracts'
+import {
+  labelsBodySchema,
+  maxLabelsBytes,
+  type LabelReceiptView,
+  type LabelsQuery,
+} from '@celeriac/contracts'
 import { AppError, parseExact, type ModelVersionRecord, type Store } from '@celeriac/core'
 import {
   arrivingChunks,
@@ -26,7 +31,6 @@ export interface ReceiveLabelsDeps {
 /** A file is not read before the handler opens it. */
 type LabelsBody = TableCells | (() => Promise<AsyncIterable<Buffer>>)
 
-const maxFileBytes = 256 * 1024 ** 2
 const mostColumns = 100
 const mostVersions = 20
 
@@ -67,7 +71,7 @@ export async function receiveLabels(
       'CONFLICT_MODEL_NOT_LOGGED',
       `the model has no prediction log to label; an admin can start one with \`celeriac models log ${model} --key COLUMN\``,
     )
-  const staging = new Staging(() => receiveFile(deps.artifacts, deps.newId()), maxFileBytes)
+  const staging = new Staging(() => receiveFile(deps.artifacts, deps.newId()), maxLabelsBytes)
   try {
     const { columns, batches, numberReaderAt } =
       typeof body === 'function'
@@ -88,9 +92,9 @@ export async function receiveLabels(
 }
 
 function findColumn(columns: readonly string[], option: 'key' | 'label', names: readonly string[]): number {
-  const folded = columns.map((name) => name.trim().toLowerCase())
+  const folded = columns.map((name) => name.trim().normalize().toLowerCase())
   const found = names
-    .flatMap((name) => [columns.indexOf(name), folded.indexOf(name.toLowerCase())])
+    .flatMap((name) => [columns.indexOf(name), folded.indexOf(name.normalize().toLowerCase())])
     .find((at) => at >= 0)
   if (found !== undefined) return found
   throw invalidInput(`the labels have no column ${JSON.stringify(names[0])}`, [

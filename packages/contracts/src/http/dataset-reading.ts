@@ -77,7 +77,7 @@ export const readingOptionsSchema = z
       'A cell value that means "missing", replacing defaults such as NA and null; repeatable.',
     ),
     types: repeated(z.string(), 1_000).describe(
-      'column:type, with int, float, bool, datetime or string; repeatable.',
+      'column:type, with int, float, bool, datetime, string, amount ($1,250.75) or amount_comma (1.250,75 €); repeatable.',
     ),
     sheet: textSchema(200).describe('Name or number (from 1) of a sheet. Default: the first visible one.'),
     member: textSchema(1_000).describe('The file to read in a zip archive that holds several.'),

@@ -11,6 +11,9 @@ export { datasetColumnTypes }
 /** Names the file of an upload, percent-encoded. It is a header because older servers reject an unknown parameter. */
 export const fileNameHeader = 'x-celeriac-file'
 
+export const maxDatasetBytes = 4 * 1024 ** 3
+export const maxLabelsBytes = 256 * 1024 ** 2
+
 /** Digits always mean an id. */
 export const datasetReferenceSchema = z
   .preprocess(

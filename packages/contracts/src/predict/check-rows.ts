@@ -1,3 +1,4 @@
+import { readAmount } from '@celeriac/core'
 import { show } from '@celeriac/dag'
 import { nearestName } from '@celeriac/dag/names'
 import type { Cell, ModelSignature, SignatureColumn } from './model-signature.ts'
@@ -75,6 +76,9 @@ export function checkRows(
         return column.categories === undefined && column.zone === undefined
           ? value
           : applyRules(value, column, `rows[${index}].${column.name}`, report)
+      const amount = column.amount && typeof value === 'string' ? readAmount(value, column.amount) : undefined
+      if (amount !== undefined && isFitting(amount, column))
+        return applyRules(amount, column, `rows[${index}].${column.name}`, report)
       // Names that every object has are not in the row.
       if (value === undefined || (!isList && !Object.hasOwn(row, column.name))) {
         mayBeMisspelt ??= hasUnknownKey(namesIn(row))

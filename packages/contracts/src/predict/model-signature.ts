@@ -5,6 +5,11 @@ const categoriesSchema = z.array(z.union([z.string(), z.number(), z.boolean()]))
 /** Each value is a list of the column's type. A number gives the length of every list. */
 const listSchema = z.union([z.boolean(), z.number().int().positive()]).optional()
 
+/** The training file wrote the numbers in this form, so they are also taken as such text. */
+const amountSchema = z
+  .object({ decimal: z.string(), unit: z.string(), words: z.array(z.string()) })
+  .optional()
+
 /** What a request to a deployed model must bring, in the order in which rows as lists are given. */
 export const signatureColumnSchema = z.looseObject({
   name: z.string(),
@@ -22,6 +27,7 @@ export const signatureColumnSchema = z.looseObject({
   /** An IANA name. Times with an offset are converted to this zone, and bare times are read in it. */
   zone: z.string().optional(),
   list: listSchema,
+  amount: amountSchema,
   /** Facts about the training rows, which lead only to warnings. An absent fact is unknown. */
   observed: z
     .looseObject({
@@ -40,7 +46,9 @@ export type SignatureColumn = z.output<typeof signatureColumnSchema>
 /** The `signature` of a deployment's sidecar. */
 export const modelSignatureSchema = z.looseObject({
   inputs: z.array(signatureColumnSchema),
-  outputs: z.array(z.looseObject({ name: z.string(), type: z.string(), list: listSchema })),
+  outputs: z.array(
+    z.looseObject({ name: z.string(), type: z.string(), list: listSchema, amount: amountSchema }),
+  ),
   /** Warnings refuse the request. */
   strict: z.boolean().optional(),
 })

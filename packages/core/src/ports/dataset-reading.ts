@@ -1,4 +1,5 @@
 import { readingDoubts } from '../errors/warning-codes.ts'
+import type { AmountForm } from '../values/amounts.ts'
 
 export const datasetSourceFormats = ['csv', 'parquet', 'xlsx', 'jsonl'] as const
 
@@ -42,6 +43,8 @@ export interface DatasetReading {
   readonly nullTokens: readonly string[]
   /** The columns whose type the user named. */
   readonly declared: readonly string[]
+  /** The numeric columns that the file writes with units or groups. Models take their values in that form too. */
+  readonly amounts?: readonly (AmountForm & { readonly column: string })[]
   /** True when the stored file is a plain copy of the table rather than the uploaded bytes. */
   readonly isConverted: boolean
   /** The hash of the uploaded bytes, if the stored ones differ. */

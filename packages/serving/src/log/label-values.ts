@@ -1,5 +1,5 @@
 import { modelSignatureSchema } from '@celeriac/contracts'
-import type { ModelVersionRecord } from '@celeriac/core'
+import { readAmount, type ModelVersionRecord } from '@celeriac/core'
 
 type Label = string | number | boolean
 
@@ -20,23 +20,28 @@ const isLabel = (cell: unknown): cell is Label => ['string', 'number', 'boolean'
  */
 export function createLabelReader(
   versions: readonly Pick<ModelVersionRecord, 'deployment'>[],
-  respell: (text: string) => string | null = () => null,
+  respell: (text: string, hasAmounts: boolean) => string | null = () => null,
 ): LabelReader {
+  const { type, amount } =
+    modelSignatureSchema.safeParse(versions[0]?.deployment['signature']).data?.outputs[0] ?? {}
   const readNumber = (cell: Label): number | undefined => {
-    const text = typeof cell === 'string' ? (respell(cell.trim()) ?? cell.trim()) : String(cell)
+    const given = String(cell).trim().replace('−', '-')
+    const plain = typeof cell === 'string' ? respell(given, amount !== undefined) : given
+    if (plain === null && amount) return readAmount(given, amount) ?? undefined
+    const text = plain ?? given
     return decimal.test(text) && Number.isFinite(Number(text)) ? Number(text) : undefined
   }
   const withMissing = (expected: string, read: (cell: Label) => Label | undefined): LabelReader => ({
     expected,
     read(cell) {
       if (!isLabel(cell)) return cell === null || cell === undefined ? null : undefined
-      return read(cell) ?? (missing.test(String(cell).trim()) ? null : undefined)
+      const text = String(cell).trim()
+      return read(cell) ?? (missing.test(text) || amount?.words.includes(text) ? null : undefined)
     },
   })
   const lists = versions.map(({ deployment: { classes } }) =>
     Array.isArray(classes) ? classes.filter(isLabel) : [],
   )
-  const type = modelSignatureSchema.safeParse(versions[0]?.deployment['signature']).data?.outputs[0]?.type
   const classes = lists[0]?.length ? [...new Set(lists.flat())] : type === 'boolean' ? [false, true] : []
   if (classes.length === 0)
     return type === 'number'
@@ -47,7 +52,7 @@ export function createLabelReader(
 
   // Spreadsheets and pandas turn 1 into 1.0, and true into TRUE.
   const fold = (cell: Label): Label => {
-    const text = String(cell).trim().toLowerCase()
+    const text = String(cell).trim().normalize().toLowerCase()
     return text === 'true' || text === 'false' ? Number(text === 'true') : (readNumber(cell) ?? text)
   }
   const exact = new Map(classes.toReversed().map((each) => [String(each), each]))

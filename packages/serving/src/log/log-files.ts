@@ -22,11 +22,16 @@ const search = { bytes: 64 * 1024 ** 2, fileBytes: 64 * 1024 }
 export const nameLogFile = (model: string, at: Instant, prefix: '' | 'labels-' = ''): string =>
   `${predictionsFolder}/${model}/${new Date(at).toISOString().slice(0, 10)}/${prefix}${at}-${randomUUID()}.jsonl.gz`
 
-/** 7, 7.0, "7" and "7.0" are one key, and "007" is another. A number that has lost digits is none. */
+/** 7, 7.0, "7" and "7.0" are one key, and "007" is another. Accents are composed. A number that has lost digits is none. */
 export function readKey(cell: unknown): string | null {
   if (typeof cell === 'number') return Math.abs(cell) <= Number.MAX_SAFE_INTEGER ? String(cell) : null
   if (typeof cell !== 'string' || cell.length > longestKey) return null
-  return cell.trim().replace(/^(-?(?:0|[1-9]\d*))\.0+$/, '$1') || null
+  return (
+    cell
+      .trim()
+      .normalize()
+      .replace(/^(-?(?:0|[1-9]\d*))\.0+$/, '$1') || null
+  )
 }
 
 export const isSampled = (key: string, { sample }: PredictionLogSettings): boolean =>

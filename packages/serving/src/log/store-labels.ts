@@ -31,7 +31,13 @@ type Counts = Omit<LabelReceiptView, 'warnings'>
 const mostNamed = 20
 const mostSearchedKeys = 500_000
 const searchPatienceMs = 10_000
-const show = (cell: unknown): string => JSON.stringify(cell ?? null).slice(0, 60)
+
+function show(cell: unknown): string {
+  if (typeof cell !== 'string') return JSON.stringify(cell ?? null).replace(/(?<=^.{60}).+/su, '…')
+  return cell.length > 60
+    ? `${JSON.stringify(`${cell.slice(0, 60)}…`)} (${cell.length} characters)`
+    : JSON.stringify(cell)
+}
 
 /** Stores all usable labels in one file. Unknown keys are stored too, because another scheduler may still buffer their rows. */
 export async function storeLabels(

@@ -36,7 +36,7 @@ function cellOf(cell: string, input: SignatureColumn | undefined): Cell {
   if (type === 'string' || type === undefined) return cell === '' ? null : cell
   const text = cell.trim()
   if (missing.has(text)) return null
-  if (input?.list) return text
+  if (input?.list || input?.amount?.decimal === ',') return text
   if (input?.long === true && /^-?\d{16,}$/.test(text)) return text
   if (type === 'number') return decimal.test(text) ? Number(text) : cell
   if (type === 'boolean') return /^true$/i.test(text) ? true : /^false$/i.test(text) ? false : cell

@@ -205,6 +205,30 @@ test('keys and labels are read by their meaning', () => {
   ])
 })
 
+test('labels are read as the target was in training, and keys whatever the encoding of their accents', () => {
+  const readAll = (amount, cells) => {
+    const signature = { inputs: [], outputs: [{ name: 'predict_result', type: 'number', amount }] }
+    return cells.map(createLabelReader([{ deployment: { signature } }]).read)
+  }
+  expect(readAll(undefined, ['−7.25', '5 €'])).toEqual([-7.25, undefined])
+  expect(
+    readAll({ decimal: ',', unit: '€', words: ['offen'] }, [
+      '1.250 €',
+      1.25,
+      '1250.75',
+      'offen',
+      '$5',
+      '1.250',
+    ]),
+  ).toEqual([1250, 1.25, 1250.75, null, undefined, undefined])
+  expect(readKey('Zoe\u0308')).toBe('Zo\u00eb')
+})
+
+test('a key that is too long is shown with its cut and its length', async () => {
+  const { warnings } = await (await setup()).label([['k'.repeat(201), 1]])
+  expect(warnings[0]).toContain('k…" (201 characters)')
+})
+
 test('a number that has lost digits is no key, because other rows would share it', () => {
   const { keys } = inspectRows({ inputs: [] }, [{ id: 2n ** 53n + 1n }, { id: 1e21 }], null, 'id')
   expect(keys?.map(readKey)).toEqual(['9007199254740993', null])

@@ -2,6 +2,7 @@
 import type { DatasetColumn } from '@celeriac/core'
 
 export type ColumnType = DatasetColumn['type']
+export type DeclaredType = ColumnType | 'amount' | 'amount_comma' | 'amount_point'
 
 /** A `long` is an integer of 19 digits, which a column of floats would round. A `zoned` time names its offset. */
 export type CellForm = 'integer' | 'long' | 'number' | 'boolean' | 'date' | 'datetime' | 'zoned' | 'text'

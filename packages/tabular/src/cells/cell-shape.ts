@@ -2,7 +2,7 @@
  * Classifies the bytes of a cell without making a string. All cells of one shape have the same form in a column, so only
  * its first cells need `formOf`. The shapes cover the usual spellings only: `unknown` is always a correct answer.
  */
-import type { ColumnType } from './cell-form.ts'
+import type { DeclaredType } from './cell-form.ts'
 import type { Notation } from './notation.ts'
 
 export const shapes = { unknown: 0, integer: 1, decimal: 2, date: 3, datetime: 4, zoned: 5, text: 6 } as const
@@ -133,9 +133,9 @@ function momentShapeOf(bytes: DataView, start: number, end: number): number {
 }
 
 /** False if `cellReader` may read two cells of this shape differently. */
-export function isShapeUniform(shape: number, { dateFormat }: Notation, declared?: ColumnType): boolean {
+export function isShapeUniform(shape: number, { dateFormat }: Notation, declared?: DeclaredType): boolean {
   if (declared === 'string') return true
-  if (declared === 'boolean') return false
+  if (declared === 'boolean' || declared?.startsWith('amount')) return false
   if (declared === 'integer') return shape === shapes.integer
   const isNumber = shape === shapes.integer || shape === shapes.decimal
   if (declared === 'number') return isNumber

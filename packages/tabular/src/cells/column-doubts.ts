@@ -1,7 +1,7 @@
 /** Where a column may mean something else than what was read, judged by its first different cells. */
 import type { ReadingDoubt } from '@celeriac/core'
 import { shownName } from '../problems/shown-name.ts'
-import { bare } from './cell-form.ts'
+import { declareAmounts, findAmounts, type AmountColumn } from './amount-column.ts'
 import type { ColumnSurvey } from './column-survey.ts'
 import { dateFormatsOf } from './date-format.ts'
 import { notationsOf, readBoolean, type Notation } from './notation.ts'
@@ -13,6 +13,8 @@ interface Table {
   readonly tokens: readonly string[]
   /** True when nobody named the decimal sign and the file may well have a decimal comma. */
   readonly isPointDoubtful: boolean
+  /** The columns with decimals, which another decimal separator for the whole file would turn into text. */
+  readonly fractional: readonly ColumnSurvey[]
 }
 
 type Finding = Pick<ReadingDoubt, 'code' | 'value' | 'message' | 'choices'>
@@ -36,14 +38,16 @@ export function columnDoubts(
     notation,
     tokens: [...new Set(surveys.flatMap(({ tokens }) => [...tokens.keys()]))].filter((token) => token !== ''),
     isPointDoubtful: !isDecimalGiven && (delimiter === ';' || notation.decimal === ',' || hasCommas),
+    fractional: surveys.filter((each) => each.type === 'number' && notationsOf(examplesOf(each)).length < 2),
   }
   return surveys.flatMap((survey) => {
+    if (survey.amounts) return describeWords(survey.name, survey.amounts)
     // A declared type settles every doubt, except about points that were taken for thousands separators.
     const hasGroups = notation.decimal === ',' && ['integer', 'number'].includes(survey.type)
     if ((survey.declared !== undefined && !hasGroups) || survey.tallies.length === 0) return []
     const found =
       survey.type === 'string'
-        ? (otherSpelling(survey) ??
+        ? (otherSpelling(survey, table) ??
           strayText(survey, table) ??
           tokenAsWord(survey) ??
           wordAsToken(survey, table))
@@ -60,7 +64,14 @@ export function columnDoubts(
   })
 }
 
-function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table): Finding | null {
+function describeWords(column: string, { words, missing }: AmountColumn): ReadingDoubt[] {
+  const [value, line] = [...words][0] ?? []
+  if (value === undefined || line === undefined) return []
+  const message = `words such as ${shownName(value)} were read as missing, in ${missing.count} cell${missing.count > 1 ? 's' : ''}`
+  return [{ code: 'null_or_code', column, line, value, message, choices: [] }]
+}
+
+function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful, fractional }: Table): Finding | null {
   const examples = examplesOf(survey)
   const code = examples.find((text) => /^\d{2,}E\d+$/i.test(text))
   if (code !== undefined && survey.declared === undefined)
@@ -80,45 +91,49 @@ function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table)
     }
   const value = examples.find((text) => text.includes('.'))
   if (value === undefined || !isPointDoubtful || notationsOf(examples).length < 2) return null
+  const other = notation.decimal === '.' ? ',' : '.'
   return {
     code: 'decimal_or_thousands',
     value,
     message: `was read as ${Number(survey.plain(value))}; its point may be a decimal or a thousands separator`,
     choices: [
-      [option('decimal', notation.decimal === '.' ? ',' : '.')],
+      [
+        fractional.length > 0
+          ? declareAmounts(survey.name, other, notation.decimal)
+          : option('decimal', other),
+      ],
       [option('decimal', notation.decimal)],
     ],
   }
 }
 
-const amountSigns =
-  /^\(|\)$|-$|−|%|(?:US|HK|NT|[ACRS])?\p{Sc}|\b(?:USD|EUR|GBP|CNY|RMB|JPY|CHF|INR|CAD|AUD)\b|元/gu
+/** Phone numbers and ids have groups too. */
+const groupedCode = /^(?:\+[\d ]+|\d{1,3}(?:[ .]\d{3}){2,}|\(\d+\))$/
 
-function otherSpelling(survey: ColumnSurvey): Finding | null {
+function otherSpelling(survey: ColumnSurvey, { notation, fractional }: Table): Finding | null {
   const texts = [...(survey.tallies.find(({ form }) => form === 'text')?.examples.keys() ?? [])]
   const [value] = texts
   if (value === undefined) return null
   const examples = examplesOf(survey)
   const notations = notationsOf(examples)
+  const asCode = examples.every((text) => groupedCode.test(text))
+    ? [[option('types', `${survey.name}:string`)]]
+    : []
   if (notations.length > 0)
     return {
       code: 'written_numbers',
       value,
-      message: 'stays text until the decimal and thousands separators are set, here or in the operator cast',
-      choices: notations.map(({ decimal, thousands }) => [
-        option('decimal', decimal),
-        option('thousands', thousands),
-      ]),
+      message: 'stays text, but looks like a number',
+      choices: notations
+        .map(({ decimal, thousands }) =>
+          notation.thousands !== null || (decimal !== notation.decimal && fractional.length > 0)
+            ? [declareAmounts(survey.name, decimal, notation.decimal)]
+            : [option('decimal', decimal), option('thousands', thousands)],
+        )
+        .concat(asCode),
     }
-  if (
-    notationsOf(examples.map((text) => bare(text.normalize('NFKC').replaceAll(amountSigns, '')))).length > 0
-  )
-    return {
-      code: 'amounts',
-      value,
-      message: 'stays text; the operator cast converts amounts and percentages to numbers',
-      choices: [],
-    }
+  const amounts = findAmounts(survey.name, examples, notation.decimal)
+  if (amounts !== null) return { ...amounts, choices: [...amounts.choices, ...asCode] }
   if (texts.every(isFinerThanMicroseconds))
     return {
       code: 'written_dates',
@@ -127,7 +142,8 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
       choices: [[option('types', `${survey.name}:datetime`)]],
     }
   const formats = dateFormatsOf(texts)
-  const choices = formats.map((format) => [option('date_format', format)])
+  // A file has one date format, so another would turn the columns that have the first into text.
+  const choices = notation.dateFormat === null ? formats.map((format) => [option('date_format', format)]) : []
   if (formats.length > 1)
     return {
       code: 'day_or_month',

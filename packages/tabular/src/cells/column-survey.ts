@@ -1,5 +1,6 @@
-import type { DatasetColumn } from '@celeriac/core'
-import { bare, formOf, typesHolding, type CellForm, type ColumnType } from './cell-form.ts'
+import type { AmountForm, DatasetColumn } from '@celeriac/core'
+import { AmountColumn } from './amount-column.ts'
+import { bare, formOf, typesHolding, type CellForm, type ColumnType, type DeclaredType } from './cell-form.ts'
 import { cellReader, type CellReader, type Notation } from './notation.ts'
 
 const mostExamples = 40
@@ -29,6 +30,7 @@ export const needsExamples = (counter: Counter): counter is Tally =>
 export class ColumnSurvey {
   readonly name: string
   readonly declared: ColumnType | undefined
+  readonly amounts: AmountColumn | undefined
   readonly tallies: Tally[] = []
   /** The null tokens that the column holds, with the line of the first of each. */
   readonly tokens = new Map<string, number>()
@@ -47,12 +49,17 @@ export class ColumnSurvey {
   readonly #declaredText = { count: 0 }
   #isRespelled = false
 
-  constructor(name: string, notation: Notation, declared: ColumnType | undefined) {
+  constructor(name: string, notation: Notation, declared: DeclaredType | undefined) {
     this.name = name
-    this.declared = declared
+    if (declared === 'amount' || declared === 'amount_comma' || declared === 'amount_point') {
+      this.amounts = new AmountColumn(
+        { amount: notation.decimal, amount_comma: ',', amount_point: '.' }[declared],
+      )
+      this.declared = 'number'
+    } else this.declared = declared
     this.#nullTokens = new Set(notation.nullTokens)
     this.#longestToken = Math.max(...notation.nullTokens.map((token) => token.length))
-    this.#read = cellReader(notation, declared)
+    this.#read = this.amounts?.read.bind(this.amounts) ?? cellReader(notation, this.declared)
   }
 
   /**
@@ -80,7 +87,17 @@ export class ColumnSurvey {
 
   get column(): DatasetColumn {
     const { name, type } = this
-    return { name, type, nulls: this.#bareNulls.count + (type === 'string' ? 0 : this.#otherNulls.count) }
+    const others = type === 'string' ? 0 : this.#otherNulls.count + (this.amounts?.missing.count ?? 0)
+    return { name, type, nulls: this.#bareNulls.count + others }
+  }
+
+  /** Null unless the column is declared as amounts, or its numbers are grouped. */
+  describeAmounts({ decimal }: Notation): AmountForm | null {
+    const { amounts, tallies, type } = this
+    if (amounts) return { decimal: amounts.decimal, unit: amounts.unit, words: [...amounts.words.keys()] }
+    const isGrouped = (text: string): boolean => /\d[ ,.'’\u00a0-\u202f]\d/.test(text.replace(decimal, ''))
+    const hasGroups = tallies.some(({ examples }) => [...examples.keys()].some(isGrouped))
+    return hasGroups && (type === 'integer' || type === 'number') ? { decimal, unit: '', words: [] } : null
   }
 
   /** True when operators can read the cells as the file has them. */
@@ -112,6 +129,7 @@ export class ColumnSurvey {
     const form = plain === null ? 'text' : formOf(plain)
     if (form === 'number' && text.length > longestExact) this.#checkDigits(text, plain ?? text, line)
     if (plain !== text) this.#isRespelled = true
+    if (plain === '' && this.amounts) return this.amounts.noteWord(text.slice(0, longestExample), line)
     if (this.#last?.form !== form) this.#last = this.#tallyOf(form)
     return this.#last ?? null
   }

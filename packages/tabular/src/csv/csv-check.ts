@@ -4,7 +4,7 @@
  * Problems are collected, up to a limit, so that a user mends a file in one go; only what makes the rest unreadable
  * (a quote that is not closed, a broken encoding) ends the reading. A record is named by the line it starts on.
  */
-import type { DatasetColumn, ReadingDoubt } from '@celeriac/core'
+import { findColumnName, type DatasetColumn, type DatasetReading, type ReadingDoubt } from '@celeriac/core'
 import { formOf } from '../cells/cell-form.ts'
 import { columnDoubts } from '../cells/column-doubts.ts'
 import { ColumnSurvey } from '../cells/column-survey.ts'
@@ -28,7 +28,7 @@ import { ScannedSurvey } from './scanned-survey.ts'
 import { keepsRegularRows, TableRows } from './table-rows.ts'
 import { walkRows, type RowVisitor } from './walk-rows.ts'
 
-export interface CheckedCsv {
+export interface CheckedCsv extends Pick<DatasetReading, 'declared' | 'amounts'> {
   readonly rows: number
   /** Under the names after renaming. */
   readonly columns: readonly DatasetColumn[]
@@ -50,13 +50,14 @@ export async function checkCsv(
   Pattern: typeof RowPattern = RowPattern,
 ): Promise<CheckedCsv> {
   const { dialect, doubts } = findDialect(await headOf(file, headBytes), options)
-  const declared = declaredTypes(options)
   const layout = await findLayout(textPieces(file.chunks()), dialect, options)
   const { notation } = layout
-  const surveys = applyRename(layout.names, rename).map(
-    (name) => new ColumnSurvey(name, notation, declared.get(name)),
+  const names = applyRename(layout.names, rename)
+  const declared = new Map(
+    [...declaredTypes(options)].map(([name, type]) => [findColumnName(name, names) ?? name, type]),
   )
-  const types = surveys.map((survey) => survey.declared)
+  const surveys = names.map((name) => new ColumnSurvey(name, notation, declared.get(name)))
+  const types = names.map((name) => declared.get(name))
   const scanner =
     Scanner !== null && !dialect.hasEscapes && keepsRegularRows(layout, options)
       ? new Scanner(dialect, notation, types)
@@ -75,7 +76,13 @@ export async function checkCsv(
     !dialect.hasEscapes &&
     surveys.every((survey) => survey.isPlain)
   const isDecimalGiven = (options.decimal ?? options.thousands ?? options.firstRow) !== undefined
+  const amounts = surveys.flatMap((survey) => {
+    const form = survey.describeAmounts(notation)
+    return form === null ? [] : { column: survey.name, ...form }
+  })
   return {
+    declared: [...declared.keys()],
+    ...(amounts.length > 0 && { amounts }),
     rows: seen.rows,
     columns: surveys.map(({ column }) => column),
     dialect,
@@ -94,7 +101,9 @@ function headerProblems({ layout, options }: Table, rename: Rename): LineProblem
   const { names, headerLine: line } = layout
   const renamed = applyRename(names, rename)
   const fix = 'if this line is not the header, give the option skip_rows, or header=false'
-  const unknown = [...declaredTypes(options).keys()].filter((name) => !renamed.includes(name))
+  const unknown = [...declaredTypes(options).keys()].filter(
+    (name) => findColumnName(name, renamed) === undefined,
+  )
   return [
     ...problemsOfNames(names).map((message) => ({ line, message, fix })),
     ...[...rename.faultsOf(names), ...problemsOfFinalNames(renamed)].map((message) => ({ line, message })),
@@ -161,8 +170,7 @@ function surveyRow(
   for (let index = 0; index < surveys.length; index++) {
     const survey = surveys[index]
     const cell = cells[index] ?? ''
-    if (survey?.add(cell, quoted[index] === true, line) === null)
-      problems.push(misfit(survey.column, cell, line))
+    if (survey?.add(cell, quoted[index] === true, line) === null) problems.push(misfit(survey, cell, line))
   }
 }
 

@@ -1,5 +1,5 @@
 /** What is wrong with a row of a CSV file, for whoever has to mend it: line, column, value and what to do. Pure. */
-import type { DatasetColumn } from '@celeriac/core'
+import type { ColumnSurvey } from '../cells/column-survey.ts'
 import type { LineProblem } from '../problems/line-problem.ts'
 import { shownName } from '../problems/shown-name.ts'
 
@@ -37,11 +37,13 @@ export function raggedRow(
   }
 }
 
-export const misfit = ({ name, type }: DatasetColumn, cell: string, line: number): LineProblem => ({
+export const misfit = ({ name, type, amounts }: ColumnSurvey, cell: string, line: number): LineProblem => ({
   line,
-  message: `${shownName(cell)} does not fit the type ${type} of the column ${shownName(name)}`,
+  message: `${shownName(cell)} does not fit the type ${amounts ? 'amount' : type} of the column ${shownName(name)}`,
   column: name,
-  fix: `fix it, or set the options null_tokens, ${type === 'datetime' ? 'date_format' : 'decimal, thousands'}`,
+  fix: amounts
+    ? 'a column takes one currency or unit, and one decimal separator, which amount_comma or amount_point names'
+    : `fix it, or set the options null_tokens, ${type === 'datetime' ? 'date_format' : 'decimal, thousands'}`,
 })
 
 /** A problem behind which the rest of the file cannot be read. */

@@ -3,7 +3,7 @@
  * that `RecordSplitter` or `TableRows` would refuse, change or leave out, and those two then read it.
  */
 import { isAscii } from 'node:buffer'
-import type { ColumnType } from '../cells/cell-form.ts'
+import type { DeclaredType } from '../cells/cell-form.ts'
 import {
   findFractionEnd,
   findIntegerEnd,
@@ -46,7 +46,7 @@ export class RowScanner {
   #isAscii = true
   #latin1: string | null = null
 
-  constructor(dialect: Dialect, notation: Notation, declared: readonly (ColumnType | undefined)[]) {
+  constructor(dialect: Dialect, notation: Notation, declared: readonly (DeclaredType | undefined)[]) {
     this.starts = new Int32Array(declared.length)
     this.ends = new Int32Array(declared.length)
     this.quoted = new Uint8Array(declared.length)

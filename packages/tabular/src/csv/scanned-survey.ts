@@ -88,7 +88,7 @@ export class ScannedSurvey {
     const survey = this.#surveys[column]
     const cell = this.#scanner.readCell(column)
     const counter = survey?.add(cell, this.#scanner.quoted[column] === 1, line)
-    if (survey !== undefined && counter === null) problems.push(misfit(survey.column, cell, line))
+    if (survey !== undefined && counter === null) problems.push(misfit(survey, cell, line))
     return counter ?? null
   }
 }

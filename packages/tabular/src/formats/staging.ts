@@ -16,8 +16,7 @@ export interface Room {
 export function requireRoom(bytes: number, { maxBytes, uploadBytes }: Room): void {
   const refusal = (message: string, limit: number) =>
     new AppError('VALIDATION_BODY_TOO_LARGE', message, { details: { max_bytes: limit } })
-  if (bytes > maxBytes)
-    throw refusal(`the data set is larger than the limit of ${showBytes(maxBytes)}`, maxBytes)
+  if (bytes > maxBytes) throw refusal(`the file is larger than the limit of ${showBytes(maxBytes)}`, maxBytes)
   const limit = Math.max(freeGrowthBytes, maxGrowth * uploadBytes)
   if (bytes > limit)
     throw refusal(`the file unpacks to more than ${maxGrowth} times its size; upload it as plain CSV`, limit)

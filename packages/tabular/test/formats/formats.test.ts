@@ -114,7 +114,7 @@ test.each([
 
 test('the limit of a data set holds for what a file unpacks to', async () => {
   expect(await refusal(gzipSync('1234567\n'.repeat(40_000)), {}, 100_000)).toBe(
-    'the data set is larger than the limit of 100,000 bytes',
+    'the file is larger than the limit of 100,000 bytes',
   )
 })
 

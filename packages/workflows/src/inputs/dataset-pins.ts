@@ -63,6 +63,9 @@ export const pinOf = (dataset: DatasetSnapshot): JsonObject => ({
           trim: true,
         }),
         null_tokens: dataset.reading.nullTokens,
+        ...(dataset.reading.amounts && {
+          amounts: dataset.reading.amounts.map((each) => ({ ...each, words: [...each.words] })),
+        }),
         types: dataset.columns.map(({ type }) => typeLetters[type]).join(''),
         declared: dataset.reading.declared.map((name) =>
           dataset.columns.findIndex((column) => column.name === name),

@@ -6,6 +6,7 @@ import {
 } from '@celeriac/contracts'
 import {
   AppError,
+  findColumnName,
   findHeldVersion,
   heldModelError,
   type DatasetRecord,
@@ -91,10 +92,10 @@ function problemsOf(
   const inputs = signature.success ? signature.data.inputs : []
   return [
     ...inputs
-      .filter((input) => !names.includes(input.name))
+      .filter((input) => findColumnName(input.name, names) === undefined)
       .map((input) => {
         const near = advice(input.name)
-        const hint = near === undefined ? '' : `; ${near} may be it: upload it with a rename`
+        const hint = near === undefined ? '' : `; ${near} may be it: rename that column`
         const message = `${name} v${version} needs the column ${input.name} (${input.type}), which the data set does not have`
         return problem('unknown_column', 'dataset', message + hint, near)
       }),

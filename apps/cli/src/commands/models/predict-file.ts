@@ -1,6 +1,13 @@
 /** `celeriac predict --file`: batch scoring of a temporary upload. Only the result goes to standard output. */
 import { ApiError, type Client } from '@celeriac/client'
-import { modelSignatureSchema, type DatasetView, type SubmittedTaskView } from '@celeriac/contracts'
+import {
+  modelSignatureSchema,
+  type DatasetView,
+  type ReadingDoubtView,
+  type SignatureColumn,
+  type SubmittedTaskView,
+} from '@celeriac/contracts'
+import { findColumnName } from '@celeriac/core'
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
@@ -8,7 +15,7 @@ import { printResult, type Cli, type RemoteFlags } from '../../cli.ts'
 import { toFault, usageFault } from '../../cli-fault.ts'
 import { writeWhole } from '../../client/download-file.ts'
 import { readingFlags } from '../../datasets/reading-flags.ts'
-import { doubtLines } from '../../datasets/reading-lines.ts'
+import { doubtLine } from '../../datasets/reading-lines.ts'
 import { uploadDataset } from '../../datasets/upload-dataset.ts'
 import { problemLines } from '../../output/problem-lines.ts'
 import { failureLines } from '../../output/run-table.ts'
@@ -41,6 +48,7 @@ export async function predictFile(
   io.err(`scoring ${flags.file} with ${name} v${model?.version}`)
   const run = await followRun(client, runId, cli, { json: true })
   for (const line of failureLines(run, io)) io.err(line)
+  for (const { metrics } of run.operators) if ('labelled_rows' in metrics) io.err(describeScore(metrics))
   const task = await client.getTask(runId)
   const table = task.result?.outputs[0]
   if (table === undefined) return printResult(io, flags, task, () => [])
@@ -57,6 +65,32 @@ export async function predictFile(
   } else await pipeline(download(), process.stdout, { end: false })
 }
 
+function describeScore(metrics: Readonly<Record<string, number>>): string {
+  const { rows, labelled_rows: labelled } = metrics
+  if (labelled === 0) return 'no score: no row has a label that the model can predict'
+  const figures = ['auc', 'accuracy', 'rmse', 'mae', 'r2'].flatMap((name) => {
+    const value = metrics[name]
+    return value === undefined
+      ? []
+      : `${name} ${value >= 1_000 ? Math.round(value) : Number(value.toPrecision(4))}`
+  })
+  return `score on ${labelled === rows ? rows : `${labelled} of ${rows}`} rows: ${figures.join(', ')}`
+}
+
+/** The model reads its inputs as in training, so advice about their text would change nothing, or break them. */
+function isRelevant(
+  { code, column, choices }: ReadingDoubtView,
+  inputs: readonly SignatureColumn[],
+  trainedOn: DatasetView | null,
+): boolean {
+  if (column === null)
+    return code !== 'padded_text' || !trainedOn?.reading?.doubts.some((each) => each.code === code)
+  const input = inputs.find(({ name }) => findColumnName(name, [column]) !== undefined)
+  if (input === undefined || input.type === 'string' || input.amount !== undefined) return false
+  if (code === 'written_booleans') return input.type === 'boolean'
+  return code !== 'codes' && (code !== 'written_numbers' || choices.length > 1)
+}
+
 async function submitFile(
   client: Client,
   name: string,
@@ -70,7 +104,8 @@ async function submitFile(
   const model = await (served === undefined
     ? client.getModel(name, { alias })
     : client.getModelVersion(name, served))
-  const inputs = modelSignatureSchema.safeParse(model.signature).data?.inputs.map((input) => input.name) ?? []
+  const columns = modelSignatureSchema.safeParse(model.signature).data?.inputs ?? []
+  const inputs = columns.map((input) => input.name)
   const trainedOn = await findTrainingData(client, model.run_id)
   const inherited = trainedOn === null ? [] : listInheritedOptions(trainedOn, inputs, file)
   const reading: Record<string, unknown> = {}
@@ -80,7 +115,11 @@ async function submitFile(
     const values = inherited
       .filter((each) => each.name.replaceAll('_', '-') === option.name())
       .map(({ value }) => value)
-    reading[key] = own ?? (values.length > 1 ? values : values[0])
+    // A type for one column must not drop those of the others.
+    reading[key] =
+      key === 'types' && Array.isArray(own)
+        ? [...values, ...own]
+        : (own ?? (values.length > 1 ? values : values[0]))
     if (own === undefined && values.length > 0)
       io.err(`as in training: ${values.map((value) => `${option.long} ${shellWord(value)}`).join(' ')}`)
   }
@@ -108,7 +147,8 @@ async function submitFile(
       throw usageFault(
         `${file} has another delimiter than the training data; say how it writes numbers with --${notation.name}`,
       )
-    for (const doubt of dataset.reading?.doubts ?? []) for (const line of doubtLines(doubt, io)) io.err(line)
+    for (const doubt of dataset.reading?.doubts ?? [])
+      if (isRelevant(doubt, columns, trainedOn)) io.err(doubtLine(doubt, io))
     return await client.batchPredict(name, { dataset: dataset.id, version, alias, explain, format: 'csv' })
   } finally {
     // The run has pinned the file, so it does not need the data set.
@@ -148,6 +188,7 @@ const csvOptions: ReadonlySet<string> = new Set([
   'thousands',
 ])
 
+/** Amounts are not inherited, because the model reads them itself and checks their unit. */
 function listInheritedOptions(
   { reading }: DatasetView,
   inputs: readonly string[],
@@ -157,7 +198,7 @@ function listInheritedOptions(
   const areBothCsv = reading.format === 'csv' && !/\.(xlsx|jsonl|ndjson)(\.gz|\.zip)?$/i.test(file)
   return reading.options.filter(({ name, value }) =>
     name === 'types'
-      ? inputs.includes(value.replace(/:\w+$/, ''))
+      ? !/:amount\w*$/.test(value) && inputs.includes(value.replace(/:\w+$/, ''))
       : cellOptions.has(name) || (areBothCsv && csvOptions.has(name)),
   )
 }

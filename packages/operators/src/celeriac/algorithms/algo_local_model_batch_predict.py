@@ -29,12 +29,14 @@ from ..serving.input_warnings import InputWarnings
 from ..serving.table_inputs import apply_zone, drop_doubted_zones, find_broken_rule, restore_offsets
 from ..serving.table_scoring import CLUSTER_COLUMN, add_probabilities, no_rows
 from ..serving.unknown_categories import SHOWN, UnknownCategories
+from ..serving.written_numbers import WrittenNumbers
 from ..storage import references, uris
 from ..tabular.columns import is_numeric, logical_type, numbers, refuse, with_column, with_columns
 from ..tabular.reading import NULL_TOKENS, has_offsets
 from .algo_local_model_2c_eval import threshold_fact
 
 MAX_PROBLEMS = 20
+MOST_MEASURED_CELLS = 5_000_000
 
 
 def run(ctx: Context) -> None:
@@ -47,8 +49,10 @@ def run(ctx: Context) -> None:
     inputs = [spec | {"type": deployment.long_inputs.get(spec["name"], spec["type"])} for spec in deployment.signature]
     require_columns(source, [spec["name"] for spec in inputs])
     inference = TypeInference(source, kept, [spec["name"] for spec in inputs if spec["type"] == "string"])
-    needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs)]))
+    label = find_label(deployment, source)
+    needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs + label)]))
     rows = check(ctx, source.read(needed), source, inputs, inference)
+    written_numbers, measured = WrittenNumbers(source, inputs + label), list[pa.Table]()
     watched = drop_doubted_zones(deployment.signature, source.marks, source.bare_times)
     warnings = InputWarnings(deployment.model, deployment.model.sidecar["signature"] | {"inputs": watched})
     writer: TableWriter | None = None
@@ -59,9 +63,11 @@ def run(ctx: Context) -> None:
         ctx.progress((writer.rows if writer else 0) + count, rows, "explaining")
 
     try:
-        for part in source.read(needed):
+        for raw in source.read(needed):
+            part = written_numbers.respell(raw)
             with_nulls.update(spec["name"] for spec in inputs if part.column(spec["name"]).null_count)
-            beside = part.select(kept) if source.is_parquet else inference.apply(part)
+            beside = raw.select(kept) if source.is_parquet else inference.apply(raw)
+            beside = beside.rename_columns([source.written_names[name] for name in kept])
             written = with_columns(part, restore_offsets(part, watched, source.marks))
             cells = typed(source, deployment, written)
             warnings.count(written, cells)
@@ -69,6 +75,8 @@ def run(ctx: Context) -> None:
             scored = score(ctx, deployment, cells, beside, warnings.unknown, report_explained)
             writer = writer or ctx.table_writer(0, scored.schema, with_csv=ctx.params["output_format"] == "csv")
             writer.write(scored)
+            if label and sum(each.num_rows * each.num_columns for each in measured) < MOST_MEASURED_CELLS:
+                measured.append(scored.drop_columns(beside.column_names).append_column("", part[label[0]["name"]]))
             pa.default_memory_pool().release_unused()
             ctx.progress(writer.rows, rows, "rows")
         if writer is None:
@@ -81,6 +89,11 @@ def run(ctx: Context) -> None:
         raise
     ctx.end_table(0, writer, facts(ctx, deployment.model))
     ctx.metric("rows", writer.rows)
+    if measured:
+        from ..evaluation.file_score import report_score
+
+        report_score(ctx, deployment.model, pa.concat_tables(measured))
+    written_numbers.report(ctx)
     warnings.report(ctx, writer.rows)
     warn_of_empty_inputs(ctx, without_values, writer.rows, deployment.model.sidecar)
     warn_of_lost_tokens(ctx, source, deployment, with_nulls)
@@ -117,7 +130,15 @@ def open_dataset(ctx: Context, deployment: Deployment) -> DatasetChunks:
         raise ctx.invalid("data_id", f"data set {data_id} does not exist")
     sidecar = deployment.model.sidecar
     reading = sidecar.get("reading") or infer_reading(deployment)
-    return DatasetChunks(pin, ctx.params["batch_rows"], reading, sidecar.get("kept_tokens"))
+    wanted = [*(spec["name"] for spec in deployment.signature), *filter(None, [sidecar.get("target")])]
+    return DatasetChunks(pin, ctx.params["batch_rows"], reading, sidecar.get("kept_tokens"), wanted)
+
+
+def find_label(deployment: Deployment, source: DatasetChunks) -> list[dict[str, Any]]:
+    """The column with the true values, if the data set has it."""
+    sidecar = deployment.model.sidecar
+    has_label = sidecar.get("target") in source.names and not deployment.model.is_custom
+    return [sidecar["signature"]["outputs"][0] | {"name": sidecar["target"]}] if has_label else []
 
 
 def warn_of_lost_tokens(ctx: Context, source: DatasetChunks, deployment: Deployment, with_nulls: set[str]) -> None:
@@ -159,8 +180,10 @@ def keep(ctx: Context, source: DatasetChunks) -> list[str]:
     wanted = ctx.params["keep_cols"]
     if wanted is None:
         return source.names
+    names = {written: name for name, written in source.written_names.items()}
+    wanted = [names.get(name, name) for name in wanted]
     require_columns(source, wanted)
-    return list(wanted)
+    return wanted
 
 
 def require_columns(source: DatasetChunks, names: list[str]) -> None:
@@ -178,13 +201,14 @@ def check(
     inference: TypeInference,
 ) -> int:
     """Looks at every cell; gives the number of rows. Raises InvalidInput with the first misfit of each column."""
-    rows, wrong = 0, {}
+    rows, wrong, written_numbers = 0, {}, WrittenNumbers(source, inputs)
     ctx.progress(0, 1, "checking")
     for part in parts:
         if not source.is_parquet:
             inference.add(part)
+        plain = written_numbers.respell(part)
         for spec in inputs:
-            if spec["name"] not in wrong and (misfit := misfit_of(source, part.column(spec["name"]), spec)):
+            if spec["name"] not in wrong and (misfit := misfit_of(source, plain.column(spec["name"]), spec)):
                 row, expected, got = misfit
                 wrong[spec["name"]] = {"path": f"rows[{rows + row}].{spec['name']}", "expected": expected, "got": got}
         rows += part.num_rows

@@ -5,6 +5,7 @@ CSV comes as text, as `reading` reads it: a type is known when every cell has be
 
 from __future__ import annotations
 
+import unicodedata
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -41,6 +42,7 @@ class DatasetChunks:
 
     `trained` is the `reading` of a model. Its null tokens apply too, and to text they apply alone unless the data set
     has tokens of its own: a word that was a value in training must stay one. `kept_tokens` has such words by column.
+    A column takes a `wanted` name that differs from its own only by case. `written_names` has the names of before.
     """
 
     def __init__(
@@ -49,6 +51,7 @@ class DatasetChunks:
         batch_rows: int,
         trained: dict[str, Any] | None = None,
         kept_tokens: dict[str, list[str]] | None = None,
+        wanted: Sequence[str] = (),
     ) -> None:
         self._uri, self._rename, self._batch_rows = pin["uri"], pin.get("rename") or {}, batch_rows
         with storage.open_read(self._uri) as file:
@@ -65,9 +68,13 @@ class DatasetChunks:
                 null_tokens=("",) if trained["verbatim"] else tuple(trained["null_tokens"])
             )
         schema = self._read_schema() if self.is_parquet else pa.schema([])  # A CSV file has only text.
-        self.marks = decode_marks(schema, self._rename)
         given = schema.names if self.is_parquet else self._csv_names(head)
-        self.names = [self._rename.get(name, name) for name in given]
+        written = [self._rename.get(name, name) for name in given]
+        self.names = _match_names(written, wanted)
+        self.written_names = dict(zip(self.names, written, strict=True))
+        self._rename = dict(zip(given, self.names, strict=True))
+        self.marks = decode_marks(schema, self._rename)
+        self._reading = pin.get("reading") or {}
         self.bare_times = [self._rename.get(each.name, each.name) for each in schema if is_bare_time(each.type)]
         self._given = dict(zip(self.names, given, strict=True))
         self.types = {self.names[at]: kind for at, kind in (self._options.decided or {}).items()}
@@ -80,6 +87,14 @@ class DatasetChunks:
 
     def as_input(self, column: pa.ChunkedArray, wanted: str) -> pa.ChunkedArray | None:
         return as_input(column, wanted, None if self.is_parquet else self.null_tokens)
+
+    def may_be_written(self, spec: dict[str, Any]) -> bool:
+        """Whether a column of numbers may hold other spellings than the plain one."""
+        if self.is_parquet or self.types.get(spec["name"], "string") == "string":
+            return not self.is_parquet
+        is_settled = self._reading["decimal"] == "," or self.names.index(spec["name"]) in self._reading["declared"]
+        # The upload has taken 1.250 for a fraction, but the training file meant 1250.
+        return not is_settled and [spec.get("amount", {}).get(key) for key in ("decimal", "unit")] == [",", ""]
 
     def tokens_of(self, name: str) -> tuple[str, ...]:
         """The unquoted cells that are missing in a text column."""
@@ -126,6 +141,16 @@ class DatasetChunks:
                         yield pa.Table.from_batches([batch]).rename_columns(names)
             except pa.ArrowInvalid as problem:
                 raise InvalidInput(f"the data set is not CSV: {problem}") from problem
+
+
+def _match_names(names: list[str], wanted: Sequence[str]) -> list[str]:
+    """Twin of `findColumnName`."""
+    matched, folded = list(names), [unicodedata.normalize("NFC", name).lower() for name in names]
+    for name in sorted({*wanted} - {*names}):
+        key = unicodedata.normalize("NFC", name).lower()
+        if folded.count(key) == 1 and matched[folded.index(key)] not in wanted:
+            matched[folded.index(key)] = name
+    return matched
 
 
 def _flat(table: pa.Table) -> pa.Table:

@@ -44,6 +44,7 @@ def as_uploaded(options: CsvOptions, pin: dict[str, Any]) -> CsvOptions:
         encoding=None,  # The stored file is UTF-8, whatever was uploaded.
         delimiter=options.delimiter or reading["delimiter"],
         is_trimmed=reading.get("trim", False),
+        amounts=reading.get("amounts", ()),
         null_tokens=tokens if options.null_tokens == NULL_TOKENS else options.null_tokens,
     )
     if (options.delimiter, options.header, options.quote) != (reading["delimiter"], True, '"'):
@@ -173,6 +174,8 @@ def reading_fact(table: pa.Table, options: CsvOptions, also_kept: Iterable[str] 
     }
     verbatim = [table.field(at).name for at in sorted(options.verbatim)]
     fact = {"null_tokens": list(options.null_tokens), "kept": kept, "verbatim": verbatim}
+    if options.amounts:
+        fact["amounts"] = list(options.amounts)
     if options.is_trimmed:  # A column keeps its padding if quotes protected some.
         fact["trimmed"] = [name for name in kept if not _has_padding(table.column(name))]
     return fact
@@ -189,6 +192,14 @@ def add_reading(facts: dict[str, Any], reading: dict[str, Any]) -> None:
 
 def _has_padding(column: pa.ChunkedArray) -> bool:
     return bool(pc.any(pc.not_equal(column, pc.utf8_trim_whitespace(column))).as_py())
+
+
+def mark_amounts(signature: dict[str, Any], reading: dict[str, Any] | None, target: str | None) -> None:
+    """Records in a signature how the training file wrote its numbers."""
+    specs = {target: signature["outputs"][0]} | {spec["name"]: spec for spec in signature["inputs"]}
+    for form in (reading or {}).get("amounts", []):
+        if (spec := specs.get(form["column"])) and spec["type"] == "number":
+            spec["amount"] = {key: form[key] for key in ("decimal", "unit", "words")}
 
 
 def serving_steps(

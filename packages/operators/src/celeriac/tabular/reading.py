@@ -67,6 +67,7 @@ class CsvOptions(NamedTuple):
     decided: dict[int, str] | None = None  # The types that the upload found, by position.
     verbatim: frozenset[int] = frozenset()  # The positions of text columns in which only empty cells are missing.
     is_trimmed: bool = False  # The upload removed the white space around unquoted cells.
+    amounts: Sequence[dict[str, Any]] = ()  # How the uploaded file wrote the numbers of these columns.
     # These options exist for reads by path only. A data set got them at its upload.
     escape: str | None = None
     header_rows: int | None = None

@@ -3,20 +3,16 @@
 from __future__ import annotations
 
 import re
-import unicodedata
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from ...shared_tables import NULL_WORDS
+from ...tabular.amounts import parse_amount
 from ...tabular.reading import CsvOptions
 from .column_survey import ColumnSurvey
 from .doubts import Doubt, show
 from .notation import FALSE, FINE_TIME, TRUE, find_date_formats, find_notations
 
-_CURRENCY = "[$¢-¥֏؋৳฿៛\u20a0-\u20c0﷼]"
-_AMOUNT_SIGNS = re.compile(
-    rf"^\(|\)$|-$|\u2212|%|(?:US|HK|NT|[ACRS])?{_CURRENCY}|\b(?:USD|EUR|GBP|CNY|RMB|JPY|CHF|INR|CAD|AUD)\b|元", re.ASCII
-)
 _CHOICES = " (the first setting confirms that, and the second keeps the text)"
 
 
@@ -106,10 +102,9 @@ def _find_other_spelling(name: str, survey: ColumnSurvey) -> _Finding | None:
     if choices := [{"decimal": each.decimal, "thousands": each.thousands} for each in find_notations(examples)]:
         message = "stays text until the decimal and thousands separators are set, here or in cast"
         return _Finding("written_numbers", texts[0], message, choices)
-    if find_notations([_AMOUNT_SIGNS.sub("", unicodedata.normalize("NFKC", text)).strip() for text in examples]):
-        return _Finding(
-            "amounts", texts[0], "stays text; the operator cast converts amounts and percentages to numbers"
-        )
+    if amount := _find_amount(examples):
+        message = "stays text; the operator cast converts amounts and percentages to numbers"
+        return _Finding("amounts", amount, f"{message}, and an upload with the type amount also takes units and words")
     if all(re.fullmatch(FINE_TIME, text) for text in texts):
         message = "stays text, because a time would lose the digits beyond microseconds"
         return _Finding("written_dates", texts[0], message, [{"types": {name: "datetime"}}])
@@ -123,6 +118,16 @@ def _find_other_spelling(name: str, survey: ColumnSurvey) -> _Finding | None:
         message = "stays text, but the column may mean true and false"
         return _Finding("written_booleans", texts[0], message, [{"types": {name: "bool"}}])
     return None
+
+
+def _find_amount(examples: list[str]) -> str | None:
+    """Twin of `findAmounts`. Returns the first cell with two meanings, or else the first that is no plain number."""
+    texts = [text for text in examples if re.search(r"\d", text)]
+    readings = [each for sign in ".," if all(each := [parse_amount(text, sign) for text in texts])]
+    written = [text for text in texts if not re.fullmatch(r"[-+]?\d*\.?\d*(?:[eE][-+]?\d+)?", text)]
+    if not written or not readings or 4 * (len(examples) - len(texts)) > len(texts):
+        return None
+    return next((text for at, text in enumerate(texts) if readings[0][at] != readings[-1][at]), written[0])
 
 
 def _find_stray_text(survey: ColumnSurvey, tokens: list[str]) -> _Finding | None:
