@@ -1,12 +1,16 @@
 import type { QueryOf } from '@celeriac/client'
-import type { LabelReceiptView, ModelDayView, PredictionLogView } from '@celeriac/contracts/http'
+import {
+  maxLabelsBytes,
+  type LabelReceiptView,
+  type ModelDayView,
+  type PredictionLogView,
+} from '@celeriac/contracts/http'
 import { Option, type Command } from 'commander'
-import { openAsBlob } from 'node:fs'
-import { requireReadableFile } from '../../check-paths.ts'
 import { printResult, type Cli, type RemoteFlags } from '../../cli.ts'
 import { usageFault } from '../../cli-fault.ts'
 import { connectOrStart } from '../../client/with-platform.ts'
 import { readingFlags, readingQuery } from '../../datasets/reading-flags.ts'
+import { openUpload } from '../../datasets/upload-dataset.ts'
 import { defineClientCommand } from '../../define-command.ts'
 import type { Io } from '../../io.ts'
 import { oneLine } from '../../output/legible.ts'
@@ -74,10 +78,10 @@ export function addMonitoringCommands(models: Command, cli: Cli): void {
         file: string,
         flags: RemoteFlags & { readonly key?: string; readonly label?: string },
       ) => {
-        await requireReadableFile(file)
+        const blob = await openUpload(file, 'labels file', maxLabelsBytes)
         const client = await connectOrStart(flags, cli)
         const query = { key: flags.key, label: flags.label, ...readingQuery(flags) } as QueryOf<'addLabels'>
-        const receipt = await client.addLabels(name, await openAsBlob(file), query)
+        const receipt = await client.addLabels(name, blob, query)
         printResult(io, flags, receipt, () => describeReceipt(receipt))
         for (const warning of receipt.warnings) io.err(`${io.paint('yellow', 'warning')} ${oneLine(warning)}`)
       },

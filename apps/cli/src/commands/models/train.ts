@@ -141,8 +141,16 @@ export const trainCommand: AddCommands = (program, cli) => {
           headers: askFirstHeaders(flags, watch),
           stringify: stringifyDecoded,
         })
-        const ended = await showSubmitted(client, task, cli, { ...flags, watch, isBrief }, () =>
-          saveDag(task, flags, cli),
+        // The doubts about a file have named its stray cells already.
+        const warnings = task.warnings.filter(
+          ({ code }) => file === undefined || code !== 'numbers_read_as_text',
+        )
+        const ended = await showSubmitted(
+          client,
+          { ...task, warnings },
+          cli,
+          { ...flags, watch, isBrief },
+          () => saveDag(task, flags, cli),
         )
         if (isOnDemand && !watch) await followRun(client, task.run_id, cli, flags)
         if (isPlain && ended !== null)

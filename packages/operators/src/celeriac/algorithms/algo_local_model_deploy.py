@@ -15,6 +15,7 @@ from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
 from ..context import Context
+from ..data.dataset_reading import mark_amounts
 from ..drift.model_review import review_model
 from ..drift.reference import build_input_reference, build_score_reference
 from ..drift.score_histogram import Sampler
@@ -63,6 +64,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     positive = (ctx.report_input(1) if ctx.has_input(1) else model.sidecar).get("positive")
     accepted, raw = signature(model, chain), read_raw_table(model)
     declare(ctx, model, accepted, raw)
+    mark_amounts(accepted, raw.sidecar.get("reading"), model.sidecar.get("target"))
     sample = sample_rows(ctx, model, chain, raw, accepted, sampler)
     # The sampler keeps the rows of this small draw for the score reference, so the table is read once.
     review = review_model(ctx, model, sampler)
