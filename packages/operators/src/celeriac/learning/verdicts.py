@@ -13,6 +13,7 @@ from ..context import Context
 from ..context.optional_checks import skip_on_error
 from ..data.files.doubts import show
 from ..errors import ArtifactNotFound
+from ..evaluation.baseline import warn_of_many_classes
 from ..tabular.columns import decoded, is_text
 from .column_origins import count_missing, find_label_sources, locate_unencoded, name_sources
 from .leaks import find_leaks
@@ -66,6 +67,7 @@ def count_labels(column: pa.ChunkedArray) -> dict[Any, int]:
 @skip_on_error("the search for similar labels")
 def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int]) -> None:
     """Single letters may differ by case on purpose, as they do in handwriting."""
+    warn_of_many_classes(ctx, counts, ctx.params["y_col"])
     groups: dict[str, list[str]] = {}
     for label, rows in sorted(counts.items(), key=lambda each: (-each[1], each[0])):
         if isinstance(label, str):
