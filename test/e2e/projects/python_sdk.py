@@ -69,6 +69,25 @@ def predictions():
         list(scores["predict_probability"])
     )
     assert list(local["predict_result"]) == list(scores["predict_result"])
+    check_registry(client, labelled)
+
+
+def check_registry(client, labelled):
+    line = client.model("line")
+    assert line.drift()["scores"] >= 2500
+    other = client.train(
+        "linear_regression", labelled, target="x", exclude=["y"], deploy="line"
+    ).wait()
+    assert "celeriac models rollback line" in " ".join(other.warnings)
+    assert [each["name"] for each in line.info["signature"]["inputs"]] == ["city"]
+    assert line.start_log(key="order", inputs=["city"])["inputs"] == ["city"]
+    receipt = line.add_labels({"a": 5, "b": 99999})
+    assert "99999 in row 2" in receipt["warnings"][-1]
+    assert not line.stop_log()["enabled"]
+    assert (line.rollback().version, line.version) == (1, 1)
+    other.model.set_canary(100)
+    assert line.predict({"x": 1, "city": "a"}).attrs["version"] == 2
+    assert line.set_canary(0).version == 1
 
 
 def score_locally(model, rows):

@@ -115,6 +115,7 @@ test('a run that differs from the last seven days is flagged, until that is ackn
   const { id } = await site.call('POST', 'dags/sales/runs', { replaces: original.id })
   expect(codesOf(await site.waitFor(id, 'succeeded'))).toEqual(codesOf(original))
   spy.mockRestore()
+  expect(codesOf(await fire('sales'))).toEqual(codesOf(original))
   const [item] = await listed('sales')
   await site.call('PUT', `attention/${item.id}/acknowledgement`, {})
   expect(codesOf(await fire('sales'))).toEqual([])

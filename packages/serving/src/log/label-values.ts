@@ -1,5 +1,6 @@
 import { modelSignatureSchema } from '@celeriac/contracts'
 import { readAmount, type ModelVersionRecord } from '@celeriac/core'
+import { z } from 'zod'
 
 type Label = string | number | boolean
 
@@ -8,7 +9,15 @@ export interface LabelReader {
   readonly expected: string
   /** Returns null for a missing label, and undefined for a wrong one. */
   read(cell: unknown): Label | null | undefined
+  /** The labels of a regression's training rows, and the bounds beyond which a label is far from them. */
+  readonly range?: z.output<typeof rangeSchema> | undefined
 }
+
+const rangeSchema = z.object({
+  min: z.number(),
+  max: z.number(),
+  plausible: z.tuple([z.number(), z.number()]),
+})
 
 const missing = /^(?:|na|n\/a|#n\/a|nan|null|none)$/i
 const decimal = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i
@@ -45,7 +54,10 @@ export function createLabelReader(
   const classes = lists[0]?.length ? [...new Set(lists.flat())] : type === 'boolean' ? [false, true] : []
   if (classes.length === 0)
     return type === 'number'
-      ? withMissing('a number', readNumber)
+      ? {
+          ...withMissing('a number', readNumber),
+          range: rangeSchema.safeParse(versions[0]?.deployment['label_range']).data,
+        }
       : withMissing('a text of up to 1,000 characters', (cell) =>
           cell === '' || String(cell).length > 1_000 ? undefined : String(cell),
         )

@@ -60,6 +60,8 @@ export async function storeLabels(
     unknown: null,
     unknown_keys: [],
   }
+  const [lowest, highest] = reader.range?.plausible ?? [-Infinity, Infinity]
+  const far = { count: 0, examples: [] as string[] }
   let row = 0
   const reject = (key: string | null, problem: string): void => {
     if (counts.rejected++ < mostNamed) counts.rejected_rows.push({ row, key, problem })
@@ -76,6 +78,8 @@ export async function storeLabels(
     else if (label === undefined) reject(key, `${show(cells[positions.label])} is not ${reader.expected}`)
     else {
       counts.stored++
+      if (typeof label === 'number' && (label < lowest || label > highest) && far.count++ < 5)
+        far.examples.push(`${label} in row ${row} (key ${show(key)})`)
       const unsampled = isSampled(key, settings) ? undefined : true
       if (unsampled) counts.unsampled++
       else if (keys.size <= mostSearchedKeys) keys.add(key)
@@ -103,7 +107,12 @@ export async function storeLabels(
   }
   // This ends a search that is still running.
   keys.clear()
-  return { ...counts, warnings: listWarnings(counts, [...conflicting]) }
+  const warnings = listWarnings(counts, [...conflicting])
+  if (far.count > 0)
+    warnings.push(
+      `labels far outside the training range of ${reader.range?.min} to ${reader.range?.max}: ${far.count}, such as ${far.examples.join(', ')}; send them again if they are wrong`,
+    )
+  return { ...counts, warnings }
 }
 
 function listWarnings(

@@ -59,12 +59,12 @@ async function setup(chosen = {}) {
     Number(
       new RegExp(`^celeriac_prediction_log_\\S*${name}\\S* (.+)`, 'm').exec(await metrics.expose())?.[1] ?? 0,
     )
-  const label = (rows) =>
+  const label = (rows, version = model) =>
     storeLabels(
       {
         model: 'm',
         settings,
-        reader: createLabelReader([model]),
+        reader: createLabelReader([version]),
         batches: [rows],
         positions: { key: 0, label: 1 },
       },
@@ -169,6 +169,26 @@ test('unknown keys and wrong labels are counted and named, and lose none of the 
   expect(receipt).toMatchObject({ stored: 3, empty: 1, rejected: 2, unknown: 1, unknown_keys: ['007'] })
   expect(receipt.warnings[0]).toBe('row 3 (key "9") was rejected: "maybe" is not one of the classes 0,1')
   expect((await read()).flatMap((line) => line.label ?? [])).toEqual([1, 0, 0])
+})
+
+test('labels far outside the training range are named, and stored', async () => {
+  const { label } = await setup()
+  const deployment = {
+    signature: { inputs: [], outputs: [{ name: 'predict_result', type: 'number' }] },
+    label_range: { min: 0, max: 60, plausible: [-180, 240] },
+  }
+  const { stored, warnings } = await label(
+    [
+      ['a', 70],
+      ['b', '99999'],
+      ['c', -999],
+    ],
+    { deployment },
+  )
+  expect(stored).toBe(3)
+  expect(warnings.at(-1)).toContain(
+    'of 0 to 60: 2, such as 99999 in row 2 (key "b"), -999 in row 3 (key "c");',
+  )
 })
 
 test('a repeated key is named only if its labels differ', async () => {

@@ -36,7 +36,7 @@ def report_score(ctx: Context, model: ModelArtifact, scored: pa.Table) -> None:
         metrics = regression_metrics.measure(truth, answers.to_numpy(), None)
     else:
         shares = {name: rows[key].to_numpy() for name in names if (key := f"{ctx.params['score_col']}_{name}") in rows}
-        metrics = measure_classes(truth, spell_classes(answers, names).to_numpy(), shares).metrics
+        metrics = measure_classes(truth, spell_classes(answers, names), shares).metrics
     for name in ("auc", "accuracy", "rmse", "mae", "r2"):
         if (value := metrics.get(name)) is not None:
             ctx.metric(name, value)
