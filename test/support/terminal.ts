@@ -17,12 +17,13 @@ export class Terminal {
     args: readonly string[],
     env: Readonly<Record<string, string>>,
     size: { readonly columns: number; readonly rows: number } = { columns: 80, rows: 24 },
+    folder = root,
   ): Promise<Terminal> {
     needs('tmux')
     const terminal = new Terminal()
     const words = [process.execPath, cliPath, ...args].map((word) => `'${word.replaceAll("'", "'\\''")}'`)
     await terminal.#run(
-      ['new-session', '-d', '-x', String(size.columns), '-y', String(size.rows), '-c', root]
+      ['new-session', '-d', '-x', String(size.columns), '-y', String(size.rows), '-c', folder]
         .concat(Object.entries(env).flatMap(([name, value]) => ['-e', `${name}=${value}`]))
         // Given a single word, tmux would use the account's login shell, which may be fish or nologin.
         .concat('/bin/sh', '-c', `trap : INT; ${words.join(' ')}; echo "exit code $?"; exec cat`),

@@ -48,7 +48,7 @@ test('a leaking winner does not replace a sound one, and is trained again withou
     .getByText(/Logistic/)
     .click()
   await form.getByRole('button', { name: 'Train', exact: true }).click()
-  await page.getByText('Version 2 is doubtful').waitFor({ timeout: 120_000 })
+  await page.getByText('Version 2 has warnings').waitFor({ timeout: 120_000 })
   expect(await console.findings()).toEqual([])
   expect(await platform.api.json('GET', '/api/v1/models/trips/route')).toMatchObject({
     primary: { version: 1 },
@@ -63,6 +63,27 @@ test('a leaking winner does not replace a sound one, and is trained again withou
   expect(await doubtful.locator('[data-best]').count()).toBe(0)
   // The sound models may be within noise of each other, so neither need have a star.
   expect(await platform.api.json('GET', '/api/v1/experiments')).toHaveProperty('items.0.margins.auc')
+})
+
+test('a model of another column serves only after the question, and is rolled back without a champion', async () => {
+  const serving = async () => (await platform.api.json('GET', '/api/v1/models/trips/route')).primary.version
+  const console = await openConsole(scene, { width: 1_280 })
+  const page = await console.goto('/train?data=1')
+  const form = page.getByRole('form', { name: 'Train a model' })
+  await form.getByRole('button', { name: /Choose the column to predict/ }).click()
+  await page.getByRole('option', { name: /wind/ }).click()
+  await form.getByRole('button', { name: 'Train', exact: true }).click()
+  await page.getByRole('button', { name: 'Serve version 4 anyway' }).click({ timeout: 120_000 })
+  const question = page.getByRole('dialog')
+  await question.getByText('v4 predicts "wind", but v3 predicts "arrival"').waitFor()
+  if (process.env.SHOT) await page.screenshot({ path: process.env.SHOT })
+  expect([await serving(), await console.findings()]).toEqual([3, []])
+  await question.getByRole('button', { name: 'Serve version 4 anyway' }).click()
+  await expect.poll(serving, { timeout: 60_000 }).toBe(4)
+  await console.goto('/models/trips')
+  await page.getByRole('button', { name: 'Roll back' }).click()
+  await page.getByRole('dialog', { name: 'Roll back trips to version 3' }).getByRole('button', { name: 'Roll back' }).click()
+  await expect.poll(serving, { timeout: 60_000 }).toBe(3)
 })
 
 test('a trainer on the canvas prepares its columns with one click', async () => {
