@@ -6,6 +6,7 @@ import type { ParamsValidator } from '../manifest/create-params-validator.ts'
 import { type BundleUse, listBundleUses } from '../steps/bundle-uses.ts'
 import { checkEdges } from './checks/check-edges.ts'
 import { checkGraph, checkTriggerRules } from './checks/check-graph.ts'
+import { checkWrittenPaths } from './checks/check-written-paths.ts'
 import { checkLastValues } from './checks/check-last-values.ts'
 import { checkOperators } from './checks/check-operators.ts'
 import { withSetups } from './checks/read-setups.ts'
@@ -128,6 +129,7 @@ function checkParts(
   )
   checkItemIds(operators, problems)
   checkLastValues(operators, shape, problems)
+  checkWrittenPaths(operators, problems)
   const timeoutMs = readRunTimeout(shape.timeouts, scope.late !== null, problems)
   const parameters = scope.close(shape.schedule === null ? undefined : shape.writtenSchedule)
   checkTriggerRules(operators, allEdges, problems)

@@ -65,7 +65,9 @@ export const problemCodes = {
   failing_schedule: warning(
     'A schedule of the DAG cannot start this version, for lack of a data set or a value.',
   ),
-  relative_path: warning('`read_file` names a relative path, and the file has not been uploaded.'),
+  relative_path: warning(
+    '`write_file` names a relative path, or `read_file` one that has not been uploaded.',
+  ),
   replaces_upload: warning('`write_dataset` would replace a data set that was uploaded.'),
   recreated_schedule: warning('Somebody had removed the schedule, and the document has created it again.'),
   broken_dependent: warning(
