@@ -55,7 +55,7 @@ export async function submitDocument<Answer extends object>(
   send: (
     document: string,
     source: Omit<DagOriginView, 'kind'>,
-  ) => Promise<Answer & { readonly warnings?: readonly ProblemView[] }>,
+  ) => Promise<Answer & { readonly warnings?: readonly ProblemView[]; readonly notice?: string | undefined }>,
 ): Promise<Answer> {
   if (isFolder(file))
     throw usageFault(`${file} is a folder; publish its DAGs with: celeriac apply ${shellWord(file)}`)
@@ -90,6 +90,7 @@ export async function submitDocument<Answer extends object>(
       ...(await describeSource(file)),
       ...(target?.name !== undefined && { project: target.project, target: target.name }),
     })
+    if (answer.notice !== undefined && flags.json !== true) io.err(answer.notice)
     return answer.warnings === undefined
       ? answer
       : { ...answer, warnings: [...problems, ...relocate(answer.warnings)] }

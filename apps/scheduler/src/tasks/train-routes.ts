@@ -57,6 +57,7 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     takesWork: true,
     examples: {
       TrainBody: {
+        edition: 2027,
         algorithm: 'gbdt',
         dataset: 7,
         target: 'diagnosis',

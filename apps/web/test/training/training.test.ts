@@ -41,6 +41,7 @@ it('makes a sensible request of a choice of nothing but the data', () => {
   expect(trainBody(choice, dataset, trees)).toEqual({
     algorithm: 'trees',
     dataset: 7,
+    edition: 2027,
     target: 'left',
     features: ['age', 'city'],
     transforms: ['fill_missing', 'label_encode'],
@@ -77,6 +78,7 @@ it('asks clusters for no target, and learns from numbers alone', () => {
   expect(body).toEqual({
     algorithm: 'trees',
     dataset: 7,
+    edition: 2027,
     features: ['age'],
     transforms: ['fill_missing'],
     params: {},

@@ -135,6 +135,7 @@ export const trainBodySchema = named(
       })
       .optional()
       .describe('Registers the model as a new version.'),
+    edition: z.int().optional().describe('The edition of the DAG, such as 2027. Default: none.'),
     name: nameSchema
       .optional()
       .describe('The DAG is called `train-<name>`. Default: the name of the model, else the algorithm.'),

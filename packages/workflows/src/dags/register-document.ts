@@ -1,6 +1,7 @@
 import type { ProblemView, RegisteredDagView } from '@celeriac/contracts'
 import {
   AppError,
+  isMapping,
   type DagHead,
   type DagPlan,
   type DagVersionRecord,
@@ -9,7 +10,7 @@ import {
   type RegisteredDag,
   type Store,
 } from '@celeriac/core'
-import type { DatasetUse, AlgorithmCatalog, DocumentSchedule } from '@celeriac/dag'
+import { latestEdition, type DatasetUse, type AlgorithmCatalog, type DocumentSchedule } from '@celeriac/dag'
 import { checkDagCalls } from '../children/check-calls.ts'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
 import { checkDocumentSources } from '../schedules/check-sources.ts'
@@ -51,6 +52,8 @@ export interface RegisteredDocument extends RegisteredDag {
   readonly warnings: readonly ProblemView[]
   /** Names of the schedules that start this version from now on, in place of another. */
   readonly changedSchedules: readonly string[]
+  /** Advice that is no warning, so that no strict check fails on it. */
+  readonly notice: string | null
 }
 
 type StoreOptions = Pick<
@@ -202,8 +205,15 @@ export async function reviewDocument(
     replacedVersion === undefined
       ? null
       : await store.findDagVersion({ idOrName: version.dagId, version: replacedVersion })
+  const isFirst = !isDraft && (isNew || registered.wasDraft === true) && replaced === null
+  const { edition, dag } = version.document
+  const hasEdition = (edition ?? (dag !== undefined && isMapping(dag) ? dag['edition'] : null)) != null
   return {
     ...registered,
+    notice:
+      isFirst && !hasEdition
+        ? `${version.name} has no edition, so it gets the defaults of early releases; add edition: ${latestEdition}, or in Python @dag(edition=${latestEdition})`
+        : null,
     replaced,
     documentSchedule: schedule,
     operatorCount,
@@ -247,7 +257,12 @@ export const publicationView = ({
   schedule,
   changedSchedules,
   replaced,
-}: RegisteredDocument): Pick<RegisteredDagView, 'schedule' | 'changed_schedules' | 'replaced'> => ({
+  notice,
+}: RegisteredDocument): Pick<
+  RegisteredDagView,
+  'schedule' | 'changed_schedules' | 'replaced' | 'notice'
+> => ({
+  ...(notice !== null && { notice }),
   schedule: schedule ? documentScheduleView(schedule) : null,
   ...(changedSchedules.length > 0 && { changed_schedules: [...changedSchedules] }),
   ...(replaced && { replaced: replacedView(replaced) }),

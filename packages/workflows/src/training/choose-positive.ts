@@ -7,7 +7,7 @@ import {
   type TrainBody,
 } from '@celeriac/contracts'
 import { isMapping, type JsonObject } from '@celeriac/core'
-import { comparisonAlgorithm } from '@celeriac/dag'
+import { comparisonAlgorithm, editionDefaults } from '@celeriac/dag'
 import { problemOf } from './training-problems.ts'
 import type { Training } from './training.ts'
 
@@ -25,10 +25,12 @@ interface PositiveChoice {
 
 /** Between balanced labels, new rows would otherwise change the choice. `learning/training.py` has the same share. */
 const rareShare = 0.45
+/** Trainers take up to this many different whole numbers for classes. */
+const mostClasses = 20
 
 /** Only a comparison and `rare_positive` change the label, because programs rely on the probabilities of other requests. */
 export async function choosePositive(
-  { evaluate }: TrainBody,
+  { evaluate, edition }: TrainBody,
   { trainer, target, params }: Training,
   { readSample, readServed }: PositiveSources,
 ): Promise<PositiveChoice | null> {
@@ -38,7 +40,10 @@ export async function choosePositive(
     (isMapping(params['params']) && params['params']['pre_value'] != null) ||
     (typeof evaluate === 'object' && 'pre_value' in evaluate.params)
   if (isNamed || params['task'] === 'regression' || !('pre_value' in trainer.params.properties)) return null
-  const mayChoose = trainer.algo_name === comparisonAlgorithm || params['rare_positive'] === true
+  const mayChoose =
+    trainer.algo_name === comparisonAlgorithm ||
+    params['rare_positive'] === true ||
+    editionDefaults(edition).hasRarePositive
   // Busy decoders must not refuse a request that needs the sample only for a warning.
   const sample = await (mayChoose ? readSample() : readSample().catch(() => null))
   const outcomes = sample === null ? [] : listOutcomes(sample, target)
@@ -62,6 +67,27 @@ export async function choosePositive(
             `but the serving version gives those of ${JSON.stringify(label)}`,
           ),
   }
+}
+
+/** Fixes the task and the positive label of a saved training, which next week's rows could otherwise change. */
+export function pinChoices(
+  { trainer, target, params, evaluation }: Training,
+  sample: DatasetPreviewView,
+): JsonObject {
+  const pinned = { ...params }
+  const label = sample.columns.find(({ name }) => name === target)
+  const isGuessed = 'task' in trainer.params.properties && (params['task'] ?? 'auto') === 'auto'
+  if (isGuessed && (label?.type === 'integer' || label?.type === 'number')) {
+    if (label.distinct > mostClasses || label.top.some(({ value }) => Number(value) % 1 !== 0))
+      pinned['task'] = 'regression'
+    else if (sample.is_whole) pinned['task'] = 'classification'
+  }
+  const last = listOutcomes(sample, target).find(({ isLast }) => isLast)
+  const isOpen =
+    'pre_value' in trainer.params.properties &&
+    (params['params'] ?? evaluation?.params['pre_value']) === undefined
+  if (isOpen && last !== undefined && pinned['task'] !== 'regression') pinned['pre_value'] ??= last.label
+  return pinned
 }
 
 function describeChoice(code: string, label: string, clause: string): ProblemView {

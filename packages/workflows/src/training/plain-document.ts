@@ -3,6 +3,7 @@ import { type AlgorithmCatalog, type DagDocument, plainParams, shortEdgePorts } 
 
 /** A document as `documentOf` builds it, with canonical names and every port spelt out. */
 export interface MadeDocument extends DagDocument {
+  readonly edition?: number
   readonly name: string
   readonly dag: {
     readonly operator_list: readonly string[]
@@ -23,9 +24,13 @@ export interface MadeOperator extends JsonObject {
   readonly params: JsonObject
 }
 
+/** An edition fills in references, and a column's name or a description may look like one. */
+export const escapeReferences = (source: string): string =>
+  source.replaceAll(/\$\{\{(?=\s*(?:parameters\.|run\.|operators\.|item\b))/g, '$$$&')
+
 /** The same DAG as a person would write it: plain names, short edges and no `operator_list`. The plans are equal. */
 export function plainDocument(
-  { name, dag: { operator_rels: edges, operator_details: operators } }: MadeDocument,
+  { name, edition, dag: { operator_rels: edges, operator_details: operators } }: MadeDocument,
   algorithms: AlgorithmCatalog,
   { hasCoordinates }: { readonly hasCoordinates: boolean },
 ): DagDocument {
@@ -55,6 +60,7 @@ export function plainDocument(
     },
   )
   return {
+    ...(edition !== undefined && { edition }),
     name,
     dag: {
       ...(rels.length > 0 && { operator_rels: Object.fromEntries(rels) }),

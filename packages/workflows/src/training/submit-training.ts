@@ -8,10 +8,10 @@ import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-
 import { datasetPreviews } from './dataset-previews.ts'
 import { canonicalRequest } from './canonical-request.ts'
 import { withExactParams, type ExactTrainBody } from './exact-params.ts'
-import { type MadeDocument, plainDocument } from './plain-document.ts'
+import { escapeReferences, type MadeDocument, plainDocument } from './plain-document.ts'
 import { checkTraining, type CheckedTraining } from './check-training.ts'
 import { choosePreparation } from './choose-preparation.ts'
-import { choosePositive } from './choose-positive.ts'
+import { choosePositive, pinChoices } from './choose-positive.ts'
 import { taskStatus } from '../tasks/task-status.ts'
 import { stagesOf } from '../tasks/task-view.ts'
 import { trainDocument, trainSource } from './train-document.ts'
@@ -45,13 +45,21 @@ export async function submitTraining(
         )
   if ('problems' in chosen) throw trainingInvalid(chosen.problems.map(respell))
   const training = withExactParams(chosen.training, given, deps.algorithms)
-  const made = trainDocument(training, deps.algorithms)
+  const { edition } = body
+  const made = { ...trainDocument(training, deps.algorithms), ...(edition !== undefined && { edition }) }
   const isNamed = (body.name ?? body.deploy?.name) !== undefined
   const document = isNamed ? made : { ...made, name: addTeamSuffix(made.name, deps.teamGuard) }
   const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
   const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
   const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
-  return { ...task, dag_source: trainSource(training, deps.algorithms) }
+  const sample = dataset && training.target !== null ? await sampleOf(dataset).catch(() => null) : null
+  const saved = {
+    ...training,
+    params: sample === null ? training.params : pinChoices(training, sample),
+    // A column that is renamed or added later must not change the model's inputs.
+    columns: training.columns ?? (dataset?.columns.length ? dataset.columns.map(({ name }) => name) : null),
+  }
+  return { ...task, dag_source: trainSource(saved, deps.algorithms, edition) }
 }
 
 async function checkWithPositive(
@@ -110,7 +118,8 @@ export function registerMadeDocument(
   deps: SubmissionDeps,
   author?: string,
 ): Promise<RegisteredDocument> {
-  const source = dumpDagDocument(plainDocument(document, deps.algorithms, { hasCoordinates: true }))
+  const plain = dumpDagDocument(plainDocument(document, deps.algorithms, { hasCoordinates: true }))
+  const source = document.edition === undefined ? plain : escapeReferences(plain)
   const formerContentHash = hashOf(dumpDagDocument(document))
   return registerDocument(source, undefined, deps, {
     isMade: true,

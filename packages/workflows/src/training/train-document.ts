@@ -1,6 +1,6 @@
 import type { JsonObject } from '@celeriac/core'
-import { type AlgorithmCatalog, dumpCompactDagDocument } from '@celeriac/dag'
-import { type MadeDocument, plainDocument } from './plain-document.ts'
+import { type AlgorithmCatalog, dumpCompactDagDocument, latestEdition } from '@celeriac/dag'
+import { escapeReferences, type MadeDocument, plainDocument } from './plain-document.ts'
 import type { Training, TrainingSplit } from './training.ts'
 import { documentOf, type Step } from './training-steps.ts'
 
@@ -21,14 +21,28 @@ export function trainDocument(training: Training, algorithms: Pick<AlgorithmCata
   return documentOf(`train-${training.name}`, stepsOf(training), algorithms)
 }
 
-/** The same DAG as a text to keep and change. */
-export function trainSource(training: Training, algorithms: AlgorithmCatalog): string {
+/** The same DAG as a text to keep and change. It always has an edition. */
+export function trainSource(training: Training, algorithms: AlgorithmCatalog, edition?: number): string {
   const document = documentOf(
     `train-${training.name}`,
-    stepsOf(training).map(omitDefaultSplitType),
+    stepsOf(training)
+      .map(omitDefaultSplitType)
+      .map((step) => (edition === undefined ? keepOldDefaults(step, algorithms) : step)),
     algorithms,
   )
-  return dumpCompactDagDocument(plainDocument(document, algorithms, { hasCoordinates: false }))
+  const plain = plainDocument({ ...document, edition: edition ?? latestEdition }, algorithms, {
+    hasCoordinates: false,
+  })
+  return escapeReferences(dumpCompactDagDocument(plain))
+}
+
+/** Turns off what the edition would change about a model that was trained without one. */
+function keepOldDefaults(step: Step, algorithms: AlgorithmCatalog): Step {
+  const known = algorithms.get(step.algorithm)?.params.properties ?? {}
+  const name = ['rare_positive', 'require_inputs'].find((each) => each in known)
+  return name === undefined
+    ? step
+    : { ...step, params: { ...step.params, [name]: step.params[name] ?? false } }
 }
 
 /** The registered document keeps the key, because idempotency keys know a request by that document's hash. */

@@ -1,4 +1,5 @@
 import type { JsonValue } from '@celeriac/core'
+import { latestEdition } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import {
   keepRunReferences,
@@ -22,6 +23,7 @@ import { SchedulingFields } from '../../forms/scheduling-fields.tsx'
 import { NotifyField } from '../../forms/section-fields.tsx'
 import { TypedInput } from '../../forms/typed-input.tsx'
 import { useFaults } from '../../forms/use-faults.ts'
+import { Checkbox } from '../../ui/fields.tsx'
 import { useEditor, useEditorState } from '../editor-state.ts'
 import styles from './operator-panel.module.css'
 
@@ -72,6 +74,11 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
               />
             )}
           </FieldFrame>
+          <Checkbox
+            label={t('dag.edition', { edition: latestEdition })}
+            isSelected={given('edition') !== undefined}
+            onChange={(isOn) => fields.onChange('edition', isOn ? latestEdition : undefined)}
+          />
           <MetadataFields {...fields} />
           <ScheduleField faults={faults.get('schedule')} />
           {schedule !== undefined && (

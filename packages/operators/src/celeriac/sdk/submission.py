@@ -105,6 +105,8 @@ def _locating_problems(document: Document) -> Iterator[None]:
 def report_answer(answer: Json, document: Document | None) -> None:
     for warning in answer.get("warnings", []):
         notify(f"warning: {describe_problem({**warning, 'place': document and document.find_place(warning)})}")
+    if notice := answer.get("notice"):
+        notify(notice)
     if replaced := answer.get("replaced"):
         name, version = answer.get("dag_name") or answer["name"], answer.get("dag_version") or answer["version"]
         author = f" by {replaced['author']}" if "author" in replaced else ""
