@@ -20,3 +20,4 @@ export {
 } from '@celeriac/engine'
 export { runLimitsOf, type RunLimits } from '@celeriac/workflows'
 export { tarArchive, type TarEntry } from '@celeriac/artifacts'
+export type { FileLink } from './datasets/linked-files.ts'

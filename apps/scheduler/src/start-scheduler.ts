@@ -26,6 +26,7 @@ import {
   startServices,
   systemClock,
 } from '@celeriac/runtime'
+import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, reportLiveErrors } from '@celeriac/serving'
 import { Fleet, keepWorkerPauses, reportTaskBacklog } from '@celeriac/fleet'
 import {
@@ -58,6 +59,7 @@ import { Accounts } from './accounts/accounts.ts'
 import { accountMetricTable } from './accounts/metrics.ts'
 import { OldTokens } from './accounts/old-tokens.ts'
 import { OidcProvider } from './accounts/sso/oidc-provider.ts'
+import { createFileRefresh } from './datasets/linked-files.ts'
 import { requireOwnStore } from './fleet/require-own-store.ts'
 import { StoreAnnouncer } from './fleet/store-announcer.ts'
 import { Housekeeper } from './housekeeping/housekeeper.ts'
@@ -68,7 +70,7 @@ import { Notifier } from './notifications/notifier.ts'
 import { reportPlatform } from './platform-metrics.ts'
 import { taskBrokerChecks } from './api/health-routes.ts'
 import type { SchedulerParts } from './scheduler-parts.ts'
-import { wireApi } from './wire-api.ts'
+import { maxDatasetBytes, wireApi } from './wire-api.ts'
 
 export interface RunningScheduler {
   /** Address of the API. */
@@ -110,6 +112,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   reportDisk(metrics, disk)
   const artifactProbe = reportArtifactStore(metrics, parts.artifacts.root, clock)
   const intake = new Intake({ broker, probe, disk, clock })
+  const receiving = { ...parts, intake, newId, maxDatasetBytes, times: defaultHttpTimes }
+  const refreshFile = createFileRefresh(parts.embeddedDataDir, receiving)
   const notifier = new Notifier({
     store,
     broker: taskBroker,
@@ -151,7 +155,14 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     dryRun: createDryRunRules(parts.algorithms),
     hasPrivateTeams: (): boolean => accounts.teams.privateNames.length > 0,
     viewPorts: createViewPorts(parts.algorithms, parts.tableViews ?? 'auto', workers),
-    createChildren: childCreator({ store, algorithms: parts.algorithms, admission, topology, hasTeams }),
+    createChildren: childCreator({
+      store,
+      algorithms: parts.algorithms,
+      admission,
+      topology,
+      hasTeams,
+      refreshFile,
+    }),
     onCommitted: (runs) => {
       const changed = admission.isWaiting ? [...runs] : runs
       if (admission.isWaiting) admission.committed(changed)
@@ -247,6 +258,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     predictions,
     probe,
     recorder,
+    refreshFile,
     retention,
     workers,
     broker,
@@ -312,6 +324,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       metrics: createBeatMetrics(metrics),
       hasTeams,
       admission,
+      refreshFile,
     }),
     ...(judge ? [judge] : []),
     new Housekeeper({ ...parts, policy: retention.policy, logger: housekeeperLogger }),

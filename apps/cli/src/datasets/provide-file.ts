@@ -44,14 +44,14 @@ async function findOrUpload(client: Client, file: string, flags: RemoteFlags, io
   const dataset = await aboutFile(file, uploadLike(namesakes, { client, file, name }, io))
   if (flags.json === true) return dataset
   io.err(oneLine(`uploaded ${file} as the data set ${name}`))
-  const stem = datasetNameOf(file)
-  if (namesakes.some((each) => each.name === stem))
+  const earlier = namesakes.find((each) => each.name === datasetNameOf(file))
+  if (earlier !== undefined)
     io.err(
       oneLine(
-        `${stem} keeps its data; to replace it: celeriac datasets add ${shellWord(file)} --id ${shellWord(stem)} --replace`,
+        `${earlier.name} keeps its data; to replace it: celeriac datasets add ${shellWord(file)} --id ${earlier.id} --replace`,
       ),
     )
-  if (dataset.reading?.doubts.length) for (const line of readingLines(dataset, io, name)) io.err(line)
+  if (dataset.reading?.doubts.length) for (const line of readingLines(dataset, io)) io.err(line)
   return dataset
 }
 

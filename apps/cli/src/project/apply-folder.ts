@@ -2,7 +2,9 @@ import type { Client } from '@celeriac/client'
 import type { ApplyResultView } from '@celeriac/contracts/http'
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
+import type { RemoteFlags } from '../cli.ts'
 import { toFault, usageFault } from '../cli-fault.ts'
+import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import type { AppliedFolder } from '../json-schemas.ts'
 import { legible } from '../output/legible.ts'
@@ -16,7 +18,7 @@ import { fileError, inFile, isError, sortProblems, type FileProblem, type Loaded
 import type { Project } from './project-file.ts'
 import { projectFileName } from './targets.ts'
 
-export interface ApplyFlags {
+export interface ApplyFlags extends RemoteFlags {
   readonly dryRun?: boolean
   readonly prune?: boolean
   readonly strict?: boolean
@@ -30,7 +32,7 @@ const applyTimeoutMs = 15 * 60_000
 /** Plans first, so that nothing is uploaded or changed unless both this machine and the server accept every file. */
 export async function applyFolder(
   folder: string,
-  { dryRun = false, prune = false, strict = false, force = false, syntaxCheck }: ApplyFlags,
+  { dryRun = false, prune = false, strict = false, force = false, syntaxCheck, ...remoteFlags }: ApplyFlags,
   options: FolderOptions & { readonly client: Client; readonly io: Io },
 ): Promise<AppliedFolder> {
   const { client, project, target, progress } = options
@@ -82,7 +84,13 @@ export async function applyFolder(
     .filter(([, names]) => names.length > 0)
   const send = async (more: { dry_run: boolean; force?: boolean }): Promise<ApplyResultView> => {
     for (const [index, dag] of dags.entries())
-      dags[index] = await bindDataFiles(dag, client, { plan: more.dry_run }, options.io)
+      dags[index] = await bindDataFiles(
+        dag,
+        client,
+        { ...remoteFlags, plan: more.dry_run },
+        options.io,
+        `celeriac apply ${shellWord(folder)}`,
+      )
     const documents = dags.map(({ text, file }) => ({ source: text, file: pathWithin(root, file) }))
     const post = (extra: object): Promise<ApplyResultView> =>
       client.applyDags({ ...request, documents, ...more, ...extra }, { timeoutMs: applyTimeoutMs })

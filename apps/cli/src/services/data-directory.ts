@@ -61,7 +61,7 @@ export async function recordScheduler(
   if (hasTokenFile || isSelfContained(config)) await noteServer(dataDir, { url })
 }
 
-const ownEntry = /^(artifacts|demo|login\.json|manual-start|redelivered|(pglite|token)(\..+)?)$/
+const ownEntry = /^(artifacts|demo|login\.json|manual-start|redelivered|(link|pglite|token)(\..+)?)$/
 
 /** Leaves a folder with other files alone, because git would silently ignore those too. */
 async function hideFromGit(dataDir: string): Promise<void> {

@@ -61,6 +61,7 @@ export function schedulerService(
         ...parts,
         ...frontDoor,
         artifacts: artifactLayout(artifactRootUrl(config)),
+        embeddedDataDir: config.databaseUrl === null ? config.dataDir : undefined,
         retention: retentionPolicyOf(config),
         isHistoryOn: config.taskHistory,
         taskBrokerUrl: config.brokerUrl === config.amqpUrl ? null : config.brokerUrl,

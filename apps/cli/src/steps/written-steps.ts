@@ -71,6 +71,14 @@ function findWritten(node: YamlNode, key: string): { holder: YamlMapping; entry:
   return merged.map((each) => findWritten(each, key)).find((found) => found !== undefined)
 }
 
+/** Only a scalar records where it ends. */
+export function findEnd(node: YamlNode, text: string): number {
+  if (node.kind === 'scalar') return node.end
+  const last = node.kind === 'mapping' ? [...node.written.values()].at(-1)?.node : node.items.at(-1)
+  const end = last === undefined ? node.start : findEnd(last, text)
+  return node.isFlow ? text.indexOf(node.kind === 'mapping' ? '}' : ']', end) + 1 : end
+}
+
 const lineStartOf = (text: string, offset: number): number => text.lastIndexOf('\n', offset - 1) + 1
 
 /** Writes `key` before `file`, and `file` in its normal form. */

@@ -6,6 +6,7 @@
  */
 import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
 import {
+  avoidDigitName,
   datasetNameOf,
   describeColumnChanges,
   fileNameHeader,
@@ -46,6 +47,7 @@ export interface UploadQuery extends TableOptions {
   readonly replace: boolean
   readonly unique_name?: boolean
   readonly keep_columns?: boolean
+  readonly needsRows?: boolean
 }
 
 export interface ReceiveDeps extends GuardDeps {
@@ -66,7 +68,7 @@ interface ReceivedDataset extends DatasetRecord {
 
 /** Throws VALIDATION_*, CONFLICT_DATASET_*, STORE_FULL, STORE_UNAVAILABLE; then nothing is left behind. */
 export async function receiveDataset(
-  request: IncomingMessage,
+  request: IncomingMessage | UploadedFile,
   query: UploadQuery,
   deps: ReceiveDeps,
 ): Promise<ReceivedDataset> {
@@ -78,7 +80,7 @@ export async function receiveDataset(
   if (id !== undefined && !query.replace) await refuseTaken(id, deps.store)
   // An upload may take as long as it likes, but not stand still.
   const { uploadStallMs: stallMs } = deps.times
-  const upload = await inTime(openUpload(request), stallMs)
+  const upload = 'stream' in request ? request : await inTime(openUpload(request), stallMs)
   const [old] =
     id !== undefined && query.replace ? await deps.intake.watch(deps.store.findDatasets([id])) : []
   const name =
@@ -98,6 +100,7 @@ export async function receiveDataset(
       options,
       inherited.options,
     )
+    if (query.needsRows && rows === 0) throw new AppError('VALIDATION_DATASET_MALFORMED', 'it has no rows')
     requireSameDialect(inherited, earlier, { reading, columns })
     const columnChanges = await checkColumns(old, query, columns, deps)
     const sourceSha256 = await source.digest()
@@ -108,7 +111,7 @@ export async function receiveDataset(
     })
     const created = deps.store.createDataset({
       ...(id === undefined ? {} : { id }),
-      name: name || `dataset-${sha256.slice(0, 12)}`,
+      name: avoidDigitName(name ?? '') || `dataset-${sha256.slice(0, 12)}`,
       format,
       uri,
       bytes,
@@ -132,8 +135,11 @@ export async function receiveDataset(
   }
 }
 
-function readFileName({ headers }: IncomingMessage, { fileName }: UploadedFile): string | undefined {
-  const name = fileName ?? unescape(String(headers[fileNameHeader] ?? ''))
+function readFileName(
+  request: IncomingMessage | UploadedFile,
+  { fileName }: UploadedFile,
+): string | undefined {
+  const name = fileName ?? unescape(String(('headers' in request && request.headers[fileNameHeader]) || ''))
   return name.replaceAll(/\p{C}/gu, '').slice(0, 200) || undefined
 }
 

@@ -14,6 +14,7 @@ export interface BeatDeps extends PassDeps {
   readonly algorithms: AlgorithmCatalog
   readonly clock: Clock
   readonly hasTeams?: () => boolean
+  readonly refreshFile?: (datasetId: number) => Promise<void>
   readonly metrics: BeatMetrics
   readonly admission: Pick<Admission, 'gate' | 'kick'>
   /** Name of the scheduler: origin of the messages. */

@@ -28,6 +28,7 @@ import { admitInputs } from '../teams/admit-reads.ts'
 
 export interface ChildCreatorDeps extends StartRuleDeps {
   readonly admission: { kick(): void }
+  readonly refreshFile?: (datasetId: number) => Promise<void>
 }
 
 type CalledVersion = Pick<DagVersionRecord, 'dagId' | 'version' | 'plan' | 'isArchived'>

@@ -17,7 +17,8 @@ import {
   type BindingFault,
 } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
-import { pinDatasets, type DatasetPins } from './dataset-pins.ts'
+import { requireUsable } from '../teams/admit-reads.ts'
+import { idOf, pinDatasets, type DatasetPins } from './dataset-pins.ts'
 import { listModelPinKeys } from './model-pins.ts'
 import { findDagScope, type NameDeps } from './dataset-names.ts'
 import { listNameUses, resolveNameUses } from './plan-names.ts'
@@ -31,7 +32,28 @@ export interface RunInputs {
 /** Throws VALIDATION_PARAMETERS_INVALID and VALIDATION_DATASET_MISSING. */
 export type InputsOf = (runId: string, given: JsonObject, times: RunTimes) => Promise<RunInputs>
 
-type InputDeps = NameDeps & { readonly algorithms: AlgorithmCatalog }
+interface InputDeps extends NameDeps {
+  readonly algorithms: AlgorithmCatalog
+  /** Brings a data set up to date with its linked file. Checks and previews leave it out, because they store nothing. */
+  readonly refreshFile?: ((datasetId: number) => Promise<void>) | undefined
+}
+
+/** Pins the data sets of a plan, after refreshing those that it reads with `refresh`. */
+export async function pinCurrentData(plan: DagPlan, dag: string, deps: InputDeps): Promise<DatasetPins> {
+  for (const { algoName, params } of plan.operators) {
+    const isRefreshed = algoName === 'algo_local_read_file' && params['refresh'] === true
+    const id = isRefreshed ? idOf(String(params['data_id'])) : null
+    if (id === null) continue
+    // The reason for a failed refresh may quote the file.
+    await requireUsable(
+      [{ kind: 'dataset', name: `${id}` }],
+      (await findDagScope(dag, deps)).teams,
+      deps.store,
+    )
+    await deps.refreshFile?.(id)
+  }
+  return pinDatasets(plan, deps)
+}
 
 /** Gives the inputs of any number of runs of one plan. Runs that read the same data sets share one look-up. */
 export function inputsOfPlan(
@@ -50,7 +72,7 @@ export function inputsOfPlan(
         : { ...filled, operators: filled.operators.map((each) => withDatasetIds(each, ids)) }
     const key =
       bound === plan ? '' : JSON.stringify([datasetUsesOf(bound, deps.algorithms), listModelPinKeys(bound)])
-    const pins = known.get(key) ?? pinDatasets(bound, deps)
+    const pins = known.get(key) ?? pinCurrentData(bound, name, deps)
     known.set(key, pins)
     return { context: ids.length === 0 ? context : { ...context, dataset_ids: ids }, datasets: await pins }
   }

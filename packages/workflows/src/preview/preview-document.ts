@@ -80,7 +80,11 @@ export async function previewDocument(
   try {
     const known = await deps.store.findDagVersion({ idOrName: checked.name })
     const times = await presentTimes({ dagId: known?.dagId ?? null, name: checked.name }, deps.store)
-    inputs = await inputsOfPlan({ plan, name: checked.name }, deps)(id, parameters, times)
+    inputs = await inputsOfPlan({ plan, name: checked.name }, { ...deps, refreshFile: undefined })(
+      id,
+      parameters,
+      times,
+    )
   } catch (error) {
     if (!isAppError(error)) throw error
     const problems = error.details['problems'] as unknown as readonly ProblemView[]

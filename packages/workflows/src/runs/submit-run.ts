@@ -21,10 +21,15 @@ import { announceRun } from './announce-run.ts'
 import { inheritReceipts } from './writers/inherit-receipts.ts'
 import { startSubmitSpan } from './run-trace.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
-import { pinDatasets } from '../inputs/dataset-pins.ts'
 import { keepPins } from '../inputs/kept-pins.ts'
 import { presentTimes } from '../schedules/dag-schedules.ts'
-import { contextOf, inputsOfPlan, isSameValues, type RunInputs } from '../inputs/run-inputs.ts'
+import {
+  contextOf,
+  inputsOfPlan,
+  isSameValues,
+  pinCurrentData,
+  type RunInputs,
+} from '../inputs/run-inputs.ts'
 import { admitRun, type GuardDeps } from '../teams/admit-writes.ts'
 
 export interface SubmissionDeps extends GuardDeps {
@@ -151,7 +156,7 @@ export async function inputsOf(
 ): Promise<RunInputs> {
   const { plan } = dag
   if (plan.parameters === undefined && times === undefined && Object.keys(parameters).length === 0)
-    return { datasets: await pinDatasets(plan, deps) }
+    return { datasets: await pinCurrentData(plan, dag.name, deps) }
   return inputsOfPlan(dag, deps)(id, parameters, times ?? (await presentTimes(dag, deps.store)))
 }
 

@@ -68,8 +68,9 @@ export async function checkNextFirings(
   deps: Deps,
 ): Promise<ProblemView[]> {
   const warnings: ProblemView[] = []
+  const checking = { ...deps, refreshFile: undefined }
   for (const schedule of schedules) {
-    const start = await resolveStart(schedule, nextFiring(schedule), deps)
+    const start = await resolveStart(schedule, nextFiring(schedule), checking)
     if (start.kind !== 'refused') continue
     const followsEvents = startsOnEvents(schedule)
     // A source may be about to write the data set.

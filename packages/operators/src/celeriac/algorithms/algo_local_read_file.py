@@ -46,6 +46,8 @@ def find_raw_file(ctx: Context) -> str | None:
 
 
 def read_files(ctx: Context) -> tuple[int, int]:
+    if ctx.params.get("upload") and not find_raw_file(ctx):
+        raise ctx.invalid("upload", "applies only to a file that the command line uploads; use the other parameters")
     options = path_options(ctx)
     with ExitStack() as stack:
         if ctx.params["connection"] is None:
