@@ -44,6 +44,8 @@ export const templateSchema = z.object({
 
 export const templateDataSchema = templateSchema.omit({ document: true })
 
+export const templateDocumentSchema = templateSchema.pick({ document: true })
+
 export const createdProjectSchema = z.object({ project: z.string(), files: z.array(z.string()) })
 
 export const validatedFileSchema = previewSchema.partial({ unchecked: true, operators: true })

@@ -18,6 +18,10 @@ export const listCases = (
   ['task cancel', () => ['task', 'cancel', given.sleeps]],
   ['init', () => ['init', 'iris', platform().dataDir]],
   ['init --data-only', () => ['init', 'credit', platform().scratchDir, '--data-only']],
+  [
+    'init --from',
+    () => ['init', 'promote', platform().scratchDir, '--from', `${platform().dataDir}/iris.yaml`],
+  ],
   ['init <project>', () => ['init', 'project', `${platform().scratchDir}/shop`]],
   ['validate <folder>', () => ['validate', `${platform().scratchDir}/shop`]],
   ['apply', () => ['apply', `${platform().scratchDir}/shop`, '--dry-run']],

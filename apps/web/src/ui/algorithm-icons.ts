@@ -27,6 +27,7 @@ export {
   DatabaseSearch,
   DatabaseZap,
   Dices,
+  EyeOff,
   FileClock,
   FileOutput,
   FileSpreadsheet,

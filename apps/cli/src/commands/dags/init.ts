@@ -29,6 +29,7 @@ export const initCommand: AddCommands = (program, { io }) => {
     .synonyms('new', 'create')
     .examples('celeriac init credit', 'celeriac init clustering flowers', 'celeriac init project shop')
     .jsonWith('--data-only', 'templateData')
+    .jsonWith('--from', 'templateDocument')
     .jsonWith('<project>', 'createdProject')
     .addArgument(
       new Argument(
@@ -38,12 +39,25 @@ export const initCommand: AddCommands = (program, { io }) => {
     )
     .argument('[directory]', 'directory for the files', '.')
     .option('--data-only', 'write the sample data without the document')
+    .option('--from <file>', 'with promote: retrain weekly from this document of celeriac train --save')
     .action(
       async (
         name: keyof typeof templates | 'project',
         directory: string,
-        flags: { readonly json?: boolean; readonly dataOnly?: boolean },
+        flags: { readonly json?: boolean; readonly dataOnly?: boolean; readonly from?: string },
       ) => {
+        if (flags.from !== undefined) {
+          if (name !== 'promote' || flags.dataOnly)
+            throw usageFault(`use --from as in: celeriac init promote --from ${shellWord(flags.from)}`)
+          const document = join(directory, 'promote.yaml')
+          refuseExisting(document)
+          const { createPromoteDocument } = await import('./promote-document.ts')
+          await writeNewFile(document, await createPromoteDocument(flags.from, document))
+          return printResult(io, flags, { document }, () => [
+            `wrote ${document}; it retrains on Mondays at 06:00 UTC while celeriac standalone is running`,
+            `next: celeriac run ${shellWord(document)} --watch`,
+          ])
+        }
         if (name === 'project') {
           if (flags.dataOnly)
             throw usageFault(
