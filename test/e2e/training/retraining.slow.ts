@@ -146,6 +146,9 @@ test('with a time column the latest rows decide, and without unseen rows the ser
   ])
   const grown = await week(range(0, 900).map(dated))
   expect([grown.split.metrics.second_rows, grown.deploy.state]).toEqual([180, 'succeeded'])
+  // The first version never was the champion.
+  await celeriac('models', 'rollback', 'dated')
+  expect((await week(range(0, 80).map(dated))).champion.metrics.model_version).toBe(1)
 })
 
 test('copies of a row stay on one side, also after a ranking of algorithms', async () => {

@@ -52,10 +52,12 @@ async function publish(name: string, params = {}): Promise<string> {
   return err
 }
 
+type Pin = { uri: string; name: string; reading: { types: string } }
+
 async function findPin(run: Promise<{ id: string }>) {
   const { id } = await run
   await site.waitFor(id, 'succeeded')
-  const [[key, pin]] = Object.entries((await site.store.findRunHead(id))!.datasets) as [[string, any]]
+  const [[key, pin]] = Object.entries((await site.store.findRunHead(id))!.datasets) as [[string, Pin]]
   return { ...pin, id: Number(key), file: fileURLToPath(pin.uri) }
 }
 const readRows = async (run: Promise<{ id: string }>) => readFileSync((await findPin(run)).file, 'utf8')
@@ -77,6 +79,10 @@ test('runs and firings read the file as it is, also after a restart, and store i
   expect(await site.call('GET', `datasets/${pin.id}`)).toEqual(before)
   await site.call('POST', `runs/${first.id}/rerun`, { from: 'read' })
   expect(await readRows(first)).toBe('n\n1\n')
+  write('grows.csv', 'n\n4\n')
+  const filled = await cli('backfill', 'grows', '--from', '2024-01-01', '--to', '2024-01-02', '--json')
+  expect(filled.code, filled.out + filled.err).toBe(0)
+  expect(await readRows((await site.call('GET', 'runs?dag=grows')).items[0])).toBe('n\n4\n')
 })
 
 test('a child run and a DAG of an applied folder read it too, with the options of its upload', async () => {
@@ -191,7 +197,7 @@ test('train --save writes the path, the reading options and the edition, whereve
   expect(readFileSync(saved, 'utf8')).toMatch(/^edition: 2027$[^]*columns: \[x, .?y.?\]/m)
   write(data, rows(30))
   const { out, err } = await cli('run', saved, '--json')
-  const [pin] = Object.values((await site.store.findRunHead(JSON.parse(out || err).id))!.datasets) as [any]
+  const [pin] = Object.values((await site.store.findRunHead(JSON.parse(out || err).id))!.datasets) as [Pin]
   expect([readFileSync(fileURLToPath(pin.uri), 'utf8'), pin.reading.types]).toEqual([rows(30), 'is'])
 })
 
