@@ -1,5 +1,6 @@
 import { localDirectoryOf, withResolvedReferences } from '@celeriac/artifacts'
 import { isRedisUrl, measureBroker } from '@celeriac/broker'
+import { maxDatasetBytes } from '@celeriac/contracts'
 import { checkFilledParams } from '@celeriac/dag'
 import {
   Engine,
@@ -70,7 +71,7 @@ import { Notifier } from './notifications/notifier.ts'
 import { reportPlatform } from './platform-metrics.ts'
 import { taskBrokerChecks } from './api/health-routes.ts'
 import type { SchedulerParts } from './scheduler-parts.ts'
-import { maxDatasetBytes, wireApi } from './wire-api.ts'
+import { wireApi } from './wire-api.ts'
 
 export interface RunningScheduler {
   /** Address of the API. */

@@ -102,7 +102,7 @@ async function prepare(name: string, first: readonly object[], ...flags: string[
     await writeFile(promote, edit(await readFile(promote, 'utf8')))
     const run = await celeriac('run', promote, '--watch')
     const of = Object.fromEntries(run.operators.map((operator: { id: string }) => [operator.id, operator]))
-    const readIds = async (runId: string, port: number): Promise<string[]> => {
+    const readRows = async (runId: string, port: number): Promise<string[]> => {
       const path = `/api/v1/runs/${runId}/operators/split/outputs/${port}/export?format=csv`
       const headers = { authorization: `Bearer ${platform.api.token}` }
       const answer = await fetch(platform.api.url + path, { headers })
@@ -111,18 +111,19 @@ async function prepare(name: string, first: readonly object[], ...flags: string[
     }
     if (of.split.state === 'succeeded') {
       const champion = await celeriac('models', 'show', name, '--version', `${run.models[0].version}`)
-      const seen = new Set([...(await readIds(champion.run_id, 0)), ...(await readIds(run.id, 0))])
-      expect((await readIds(run.id, 1)).filter((row) => seen.has(row))).toEqual([])
+      const seen = new Set([...(await readRows(champion.run_id, 0)), ...(await readRows(run.id, 0))])
+      expect((await readRows(run.id, 1)).filter((row) => seen.has(row))).toEqual([])
     }
     return of
   }
 }
 
 test('a regression on a moving window is compared on unseen rows, and a worse model stays out', async () => {
-  const week = await prepare('window', range(0, 100).map(customer), '--target', 'spend')
-  const better = await week(range(50, 650).map(customer).toReversed())
+  const priced = (n: number) => ({ ...customer(n), spend: `$${customer(n).spend}` })
+  const week = await prepare('window', range(0, 100).map(priced), '--target', 'spend')
+  const better = await week(range(50, 650).map(priced).toReversed())
   expect([better.split.metrics.second_rows, better.deploy.state]).toEqual([120, 'succeeded'])
-  const worse = await week(range(100, 700).map(customer), (text) =>
+  const worse = await week(range(100, 700).map(priced), (text) =>
     text.replace('target: spend', 'target: spend, max_depth: 1'),
   )
   expect(worse.evaluate.metrics.rmse).toBeGreaterThan(worse.champion_evaluate.metrics.rmse)

@@ -2,14 +2,16 @@ import type { Client } from '@celeriac/client'
 import { datasetNameOf, type DatasetView } from '@celeriac/contracts/http'
 import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
 import { requireReadableFile } from '../check-paths.ts'
 import type { RemoteFlags } from '../cli.ts'
 import { aboutFile, toFault } from '../cli-fault.ts'
 import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import { oneLine } from '../output/legible.ts'
+import { readingQuery } from './reading-flags.ts'
 import { describeOptions, readingLines } from './reading-lines.ts'
-import { uploadDataset } from './upload-dataset.ts'
+import { uploadDataset, type UploadFlags } from './upload-dataset.ts'
 
 /** Looks up a name or an id. The server refuses an ambiguous name, and lists the candidates. */
 export const resolveDataset = (client: Client, nameOrId: string | number): Promise<DatasetView> =>
@@ -22,11 +24,30 @@ export const resolveDataset = (client: Client, nameOrId: string | number): Promi
 export const provideFile = (client: Client, file: string, flags: RemoteFlags, io: Io): Promise<DatasetView> =>
   retryIfNameTaken(() => findOrUpload(client, file, flags, io))
 
+export const listOptions = (flags: object): { name: string; value: string }[] =>
+  Object.entries(readingQuery(flags)).flatMap(([name, values = []]) =>
+    [values].flat().map((value) => ({ name, value })),
+  )
+
+/** With reading options, the file becomes a data set of its own, so that an earlier upload stays as others read it. */
+export const provideWithOptions = (
+  client: Client,
+  file: string,
+  upload: UploadFlags,
+  io: Io,
+  options = listOptions(upload),
+): Promise<DatasetView> =>
+  retryIfNameTaken(async () => {
+    const { name: usual, namesakes, same, variants, variantName } = await findUploads(client, file)
+    const name = namesakes.length === 0 ? usual : variantName
+    const earlier = [same, ...variants].find((each) =>
+      isDeepStrictEqual(new Set(each?.reading?.options), new Set(options)),
+    )
+    return earlier ?? uploadDataset(client, file, { ...upload, name, uniqueName: true }, io)
+  })
+
 /** Other commands may take the chosen name during an upload: first the plain one, and then the one with the hash. */
-export async function retryIfNameTaken(
-  provide: () => Promise<DatasetView>,
-  retries = 2,
-): Promise<DatasetView> {
+async function retryIfNameTaken(provide: () => Promise<DatasetView>, retries = 2): Promise<DatasetView> {
   try {
     return await provide()
   } catch (error) {

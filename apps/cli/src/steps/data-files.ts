@@ -7,9 +7,8 @@ import { dirname, isAbsolute, join, relative } from 'node:path'
 import type { RemoteFlags } from '../cli.ts'
 import { findDataDir } from '../client/installation.ts'
 import { shellWord } from '../commands/dags/new-file.ts'
-import { provideTrainingFile } from '../commands/models/train-defaults.ts'
 import { findLinked, findOwnDataDir, linkFile, listLinks } from '../datasets/link-file.ts'
-import { findUploads } from '../datasets/provide-file.ts'
+import { findUploads, provideFile, provideWithOptions } from '../datasets/provide-file.ts'
 import type { Io } from '../io.ts'
 import { oneLine } from '../output/legible.ts'
 import type { LoadedDag } from '../project/loaded-dags.ts'
@@ -120,7 +119,9 @@ export async function bindDataFiles(
     let dataset = link === null ? undefined : await findLinked(link)
     if (flags.plan) dataset ??= (await findUploads(client, file)).same
     if (!flags.plan && dataset === undefined) {
-      const copy = await provideTrainingFile(client, file, { ...toFlags(upload), ...flags }, io)
+      const copy = await (upload === null
+        ? provideFile(client, file, flags, io)
+        : provideWithOptions(client, file, toFlags(upload), io))
       dataset = link === null ? copy : await linkFile(link, copy, io)
       const advice = isRefreshed
         ? 'refresh needs the local admin of an embedded platform'
@@ -141,9 +142,9 @@ export async function bindDataFiles(
 const findHome = async ({ text }: LoadedDag, client: Client, flags: DataFlags): Promise<string | null> =>
   text.includes('refresh') ? findOwnDataDir(client, flags) : null
 
-const toFlags = (upload: object | null): object =>
+const toFlags = (upload: object): object =>
   Object.fromEntries(
-    Object.entries(upload ?? {}).map(([name, value]) => [
+    Object.entries(upload).map(([name, value]) => [
       name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase()),
       [value].flat().map(String),
     ]),
