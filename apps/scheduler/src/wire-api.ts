@@ -46,6 +46,7 @@ interface Components {
   readonly predictions: ReturnType<typeof createPredictions>
   readonly probe: StoreProbe
   readonly recorder: Recorder
+  readonly refreshFile: (datasetId: number) => Promise<void>
   readonly retention: Retention
   readonly workers: WorkerRegistry
   readonly broker: Broker
@@ -81,6 +82,7 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
     hasTeams,
     admission,
     hasTaskBroker,
+    refreshFile: components.refreshFile,
   }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }

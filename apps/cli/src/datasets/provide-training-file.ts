@@ -1,19 +1,15 @@
 /** Uploads the file of `celeriac train`, and reads its amounts as numbers. */
 import type { Client } from '@celeriac/client'
-import type { DatasetReadingView, DatasetView } from '@celeriac/contracts/http'
+import type { DatasetView } from '@celeriac/contracts/http'
 import { parseAmount } from '@celeriac/core'
-import { isDeepStrictEqual } from 'node:util'
 import type { RemoteFlags } from '../cli.ts'
 import { toFault } from '../cli-fault.ts'
 import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import { legible } from '../output/legible.ts'
-import { findUploads, provideFile, retryIfNameTaken } from './provide-file.ts'
-import { readingQuery } from './reading-flags.ts'
+import { listOptions, provideFile, provideWithOptions } from './provide-file.ts'
 import { doubtLine } from './reading-lines.ts'
-import { uploadDataset, type UploadFlags } from './upload-dataset.ts'
-
-type Options = DatasetReadingView['options']
+import type { UploadFlags } from './upload-dataset.ts'
 
 export async function provideTrainingFile(
   client: Client,
@@ -21,23 +17,10 @@ export async function provideTrainingFile(
   flags: RemoteFlags & { readonly target?: string },
   io: Io,
 ): Promise<DatasetView> {
-  /** With reading options, the file becomes a data set of its own, so that an earlier upload stays as others read it. */
-  const provideWith = (options: Options, upload: UploadFlags): Promise<DatasetView> =>
-    retryIfNameTaken(async () => {
-      const { name: usual, namesakes, same, variants, variantName } = await findUploads(client, file)
-      const name = namesakes.length === 0 ? usual : variantName
-      const earlier = [same, ...variants].find((each) =>
-        isDeepStrictEqual(new Set(each?.reading?.options), new Set(options)),
-      )
-      return earlier ?? uploadDataset(client, file, { ...upload, name, uniqueName: true }, io)
-    })
-  const given = Object.entries(readingQuery(flags)).flatMap(([name, values = []]) =>
-    [values].flat().map((value) => ({ name, value })),
-  )
   const silent = { ...io, omitsReading: true }
-  let dataset = await (given.length === 0
+  let dataset = await (listOptions(flags).length === 0
     ? provideFile(client, file, flags, silent)
-    : provideWith(given, flags as UploadFlags))
+    : provideWithOptions(client, file, flags as UploadFlags, io))
   const labels = await findLabelColumn(client, dataset, flags.target)
   let amounts = chooseAmounts(dataset.reading).filter(({ column }) => column !== labels)
   const settled = new Set<string | null>()
@@ -48,7 +31,7 @@ export async function provideTrainingFile(
     ]
     const types = options.filter(({ name }) => name === 'types').map(({ value }) => value)
     try {
-      dataset = await provideWith(options, { optionsFrom: dataset.id, types })
+      dataset = await provideWithOptions(client, file, { optionsFrom: dataset.id, types }, io, options)
       io.err(legible(`read as numbers: ${amounts.map(({ example }) => example).join(', ')}`))
       break
     } catch (thrown) {

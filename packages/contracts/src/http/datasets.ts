@@ -187,12 +187,16 @@ export const uploadQuerySchema = z.strictObject({
     ),
 })
 
+/** Digits alone mean an id wherever a data set is named. */
+export const avoidDigitName = (name: string): string => name.replace(/^\d+$/, 'data-$&').slice(0, 200)
+
 /** The name that a data set gets from its file: `exports/sales.csv.gz` gives `sales`. */
 export const datasetNameOf = (fileName: string): string =>
-  (fileName.split(/[/\\]/).pop() ?? '')
-    .replace(/(\.(csv|tsv|xlsx|jsonl|ndjson|parquet|pq))?(\.(gz|zip))?$/i, '')
-    .replaceAll(/\p{Cc}/gu, '')
-    .slice(0, 200)
+  avoidDigitName(
+    (fileName.split(/[/\\]/).pop() ?? '')
+      .replace(/(\.(csv|tsv|xlsx|jsonl|ndjson|parquet|pq))?(\.(gz|zip))?$/i, '')
+      .replaceAll(/\p{Cc}/gu, ''),
+  )
 
 export const stripTableExtension = (name: string): string =>
   name.replace(/(\.(csv|tsv|txt|xlsx|jsonl?|ndjson|parquet|pq))?(\.(gz|zip))?$/i, '')
