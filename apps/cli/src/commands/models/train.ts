@@ -16,9 +16,10 @@ import { runHeadline } from '../../output/run-table.ts'
 import { endLines } from '../../output/task-lines.ts'
 import { collect } from '../../setting-options.ts'
 import { followRun } from '../../watch/watch-run.ts'
-import { refuseExisting, shellWord, writeNewFile } from '../dags/new-file.ts'
-import { probability } from '../options.ts'
+import { refuseExisting } from '../dags/new-file.ts'
+import { probability, wholeNumber } from '../options.ts'
 import { askFirstHeaders, settleHeldVersions } from './ask-first.ts'
+import { saveTraining } from './save-training.ts'
 import { adviseNextStep, describeTask } from './train-advice.ts'
 import { completeTraining, type TrainingRequest } from './train-defaults.ts'
 
@@ -40,6 +41,7 @@ interface TrainFlags extends RemoteFlags {
   readonly alias?: string
   readonly threshold?: number
   readonly save?: string
+  readonly edition?: number
   readonly name?: string
   readonly idempotencyKey?: string
   readonly watch?: boolean
@@ -105,7 +107,8 @@ export const trainCommand: AddCommands = (program, cli) => {
       ).choices(['hold', 'warn']),
     )
     .option('--name <name>', 'the DAG is called train-<name>')
-    .option('--save <file>', 'write the DAG to this new file')
+    .option('--edition <year>', 'train with the defaults of this edition, such as 2027', wholeNumber)
+    .option('--save <file>', 'write the DAG to this new file; it reads the table again at every run')
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .option('-w, --watch', 'follow the training until it finishes; exit code 1 unless it succeeds')
     .action(async (file: string | undefined, flags: TrainFlags) => {
@@ -150,7 +153,7 @@ export const trainCommand: AddCommands = (program, cli) => {
           { ...task, warnings },
           cli,
           { ...flags, watch, isBrief },
-          () => saveDag(task, flags, cli),
+          () => saveTraining(client, task, { file, dataset }, flags, io),
         )
         if (isOnDemand && !watch) await followRun(client, task.run_id, cli, flags)
         if (isPlain && ended !== null)
@@ -163,17 +166,6 @@ export const trainCommand: AddCommands = (program, cli) => {
 /** An id is passed on unchecked, so that the server lists a missing data set among the other problems. */
 export const findDatasetId = async (client: Client, nameOrId: string): Promise<number> =>
   /^\d+$/.test(nameOrId) ? Number(nameOrId) : (await resolveDataset(client, nameOrId)).id
-
-async function saveDag(task: SubmittedTaskView, { save, json }: TrainFlags, { io }: Cli): Promise<void> {
-  if (save === undefined) return
-  const { dag_source: source } = task
-  if (source === undefined) {
-    io.err(`the server sent no DAG; get it with: celeriac dags show ${shellWord(task.dag_name)} --source`)
-    return
-  }
-  await writeNewFile(save, source)
-  if (json !== true) io.out(`saved the DAG; edit it, then run: celeriac run ${shellWord(save)} --watch`)
-}
 
 function transformsOf(steps: readonly string[]): 'auto' | readonly string[] {
   const whole = steps.find((step) => step === 'auto' || step === 'none')
@@ -196,6 +188,7 @@ function trainBody(flags: TrainFlags): TrainingRequest {
     target,
     features,
     exclude: flags.exclude,
+    edition: flags.edition,
     transforms: transform === undefined ? undefined : transformsOf(transform),
     evaluate,
     name,
