@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { summarizeTable } from '../bench/src/headline/table.ts'
 import { root } from './repository.ts'
 
 /** The table rows that have a ratio. A row without a figure of Celeriac's compares the one above with another peer. */
@@ -25,13 +26,9 @@ test('every ratio is the quotient of the two figures beside it', () => {
 const readHeadline = (page: string) =>
   /<!-- headline -->.*<!-- \/headline -->/s.exec(readFileSync(join(root, page), 'utf8'))?.[0]
 
-test('the README and the benchmarks show the same headline table', () => {
-  expect(readHeadline('README.md')).toContain('| Ratio |')
-  expect(readHeadline('README.md')).toBe(readHeadline('docs/benchmarks.md'))
-})
-
-test("the README's figures are those of the benchmarks", () => {
-  const repeated = readComparisons('README.md')
-  expect(repeated).not.toEqual([])
-  for (const row of repeated) expect(comparisons).toContainEqual(row)
+test("the README's six figures are those of the benchmarks", () => {
+  const readRows = (table: string) => table.replaceAll(/ +/g, ' ').match(/^\| \w.*/gm)
+  const shown = readRows(readHeadline('README.md'))
+  expect(shown).toEqual(readRows(summarizeTable(readHeadline('docs/benchmarks.md'))))
+  expect(shown).toHaveLength(7)
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { renderTable, replaceTable, type Row } from '../bench/src/headline/table.ts'
+import { renderTable, replaceTable, summarizeTable, type Row } from '../bench/src/headline/table.ts'
 
 const rate = { workload: 'Calls/s', peer: 'Celery', better: 'higher' } as const
 const time = { workload: 'Seconds', peer: 'a script', better: 'lower' } as const
@@ -18,6 +18,27 @@ test.each([
   [rate, [9, 10.01, 11], '| 10.0 | Celery | 10.0 | 1.00 | 0.90–1.10 | tie (3 rounds) |'],
 ])('the winner follows the direction of the figure: %o, %j', (kind, ours, cells) => {
   expect(render({ ...kind, ours, theirs: [10, 10, 10] })).toContain(cells)
+})
+
+test('a median that half of the rounds contradict is a tie', () => {
+  expect(render({ ...time, ours: [8, 12, 21], theirs: [9, 10, 22] })).toContain(
+    '| 1.20 | 0.89–1.20 | tie (3 rounds) |',
+  )
+})
+
+test('the summary words each result so that its factor is above 1', () => {
+  const table = renderTable([
+    { ...rate, workload: 'Single-row predictions/s', ours: [4_000], theirs: [2_000] },
+    { ...time, workload: 'Upload 5 million rows and train, s', ours: [25], theirs: [10] },
+    { ...time, workload: 'Memory to train on 5 million rows, MiB', ours: [700], theirs: [1_540] },
+    { ...time, workload: 'A Python operator in a chain, ms', ours: [5], theirs: [5] },
+    { ...time, ours: [1], theirs: [2] },
+  ])
+  const results = summarizeTable(table)
+    .split('\n')
+    .slice(2)
+    .map((line) => line.split('|')[3].trim())
+  expect(results).toEqual(['2.0× faster', '2.5× slower', '2.2× smaller', 'a tie'])
 })
 
 test('the ratio is the quotient of the printed figures, and lies within its spread', () => {

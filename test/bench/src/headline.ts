@@ -1,6 +1,6 @@
 /**
  * The headline benchmark: `npm run bench headline`. It runs six other benchmarks, prints their JSON lines, and writes one
- * table into README.md and docs/benchmarks.md. If one of them fails, it prints the remaining rows and writes nothing.
+ * table into docs/benchmarks.md and its summary into README.md. If one of them fails, it prints the remaining rows and writes nothing.
  *
  *   --quick    tries the command with one small round of each, and writes the two pages to results/ instead
  */
@@ -13,11 +13,10 @@ import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
 import { format } from 'oxfmt'
 import { parts, type Line, type Part } from './headline/parts.ts'
-import { renderTable, replaceTable, type Row } from './headline/table.ts'
+import { renderTable, replaceTable, summarizeTable, type Row } from './headline/table.ts'
 
 const { values } = parseArgs({ options: { quick: { type: 'boolean', default: false } } })
 const root = join(import.meta.dirname, '../../..')
-const pages = ['README.md', 'docs/benchmarks.md']
 // Without cached bytecode, a peer's script would compile pandas in every round, which flatters Celeriac.
 delete process.env['PYTHONDONTWRITEBYTECODE']
 
@@ -52,14 +51,14 @@ function describeRun(): string {
   ].join('\n')
 }
 
-const fillPages = (table: string) =>
-  pages.map((page) => ({
+const fillPages = (table: string, summary: string) =>
+  Object.entries({ 'README.md': summary, 'docs/benchmarks.md': table }).map(([page, text]) => ({
     path: values.quick ? join('test/bench/results', basename(page)) : page,
-    text: replaceTable(readFileSync(join(root, page), 'utf8'), table),
+    text: replaceTable(readFileSync(join(root, page), 'utf8'), text),
   }))
 
 // A page without markers should fail before the long run.
-fillPages('')
+fillPages('', '')
 const rows: Row[] = []
 const failed: string[] = []
 for (const part of parts) {
@@ -76,7 +75,7 @@ if (failed.length > 0) {
   say(`wrote nothing, because ${failed.join(', ')} failed`)
   process.exitCode = 1
 } else {
-  const filled = fillPages(table)
+  const filled = fillPages(table, (await format('table.md', summarizeTable(table))).code.trim())
   for (const { path, text } of filled) writeFileSync(join(root, path), text)
   say(`wrote ${filled.map(({ path }) => path).join(' and ')}`)
 }

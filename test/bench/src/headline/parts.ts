@@ -29,15 +29,15 @@ const readRounds = (lines: readonly Line[], wanted: Line, field = 'rounds'): rea
 
 const tasks: Part = {
   program: 'tasks',
-  options: { only: 'throughput,on_redis,celeriac,celery_prefork,bullmq', rounds: 5 },
+  options: { only: 'throughput,on_redis,celeriac,celery_solo,bullmq', rounds: 5 },
   quick: { tasks: 2_000 },
   readRows: (lines) => [
     {
       workload: 'No-op calls/s on RabbitMQ, one worker',
-      peer: 'Celery, prefork',
+      peer: 'Celery, solo',
       better: 'higher',
       ours: readRounds(lines, { bench: 'tasks/drain', subject: 'celeriac' }),
-      theirs: readRounds(lines, { bench: 'tasks/drain', subject: 'celery_prefork' }),
+      theirs: readRounds(lines, { bench: 'tasks/drain', subject: 'celery_solo' }),
     },
     {
       workload: 'No-op calls/s on Redis, one worker',
@@ -64,7 +64,7 @@ const predict: Part = {
     return [
       compare('Single-row predictions/s', 'higher', 'rounds'),
       compare('One prediction at a time, p50 in ms', 'lower', 'p50_rounds'),
-      compare('The same, p99 in ms', 'lower', 'p99_rounds'),
+      compare('One prediction at a time, p99 in ms', 'lower', 'p99_rounds'),
     ]
   },
 }
@@ -132,7 +132,7 @@ const fiveOperators: Part = {
         round.run_ms / 1_000,
         round.script_ms / 1_000,
       ],
-      'The same, largest one plus the platform in MiB': (round) => [
+      'Memory for those operators, MiB': (round) => [
         round.python_peak_mib + round.node_peak_mib,
         round.script_peak_mib,
       ],
@@ -153,8 +153,8 @@ const training: Part = {
   readRows: (lines) =>
     compareCosts(selectLines(lines, { bench: 'training' }, trainingSchema), 'pandas and scikit-learn', {
       'Upload 5 million rows and train, s': (round) => [round.wall_s, round.pandas.wall_s],
-      'The same, CPU s': (round) => [round.cpu_s, round.pandas.cpu_s],
-      'The same, largest process in MiB': (round) => [
+      'CPU time for that training, s': (round) => [round.cpu_s, round.pandas.cpu_s],
+      'Memory to train on 5 million rows, MiB': (round) => [
         Math.max(round.python_peak_mib, round.node_peak_mib),
         round.pandas.peak_mib,
       ],
