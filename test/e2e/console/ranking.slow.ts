@@ -82,7 +82,10 @@ test('a model of another column serves only after the question, and is rolled ba
   await expect.poll(serving, { timeout: 60_000 }).toBe(4)
   await console.goto('/models/trips')
   await page.getByRole('button', { name: 'Roll back' }).click()
-  await page.getByRole('dialog', { name: 'Roll back trips to version 3' }).getByRole('button', { name: 'Roll back' }).click()
+  await page
+    .getByRole('dialog', { name: 'Roll back trips to version 3' })
+    .getByRole('button', { name: 'Roll back' })
+    .click()
   await expect.poll(serving, { timeout: 60_000 }).toBe(3)
 })
 

@@ -35,7 +35,9 @@ function writeFlats(towns, { header = 'size,town,price', isBroken = false } = {}
 function shell(line, code = 0) {
   const script = `celeriac() { "${process.execPath}" "${cliPath}" "$@"; }\n${line} 2>&1`
   return new Promise((resolve) =>
-    execFile('bash', ['-c', script], { cwd: folder, env }, (error, printed) => resolve([error?.code ?? 0, printed])),
+    execFile('bash', ['-c', script], { cwd: folder, env }, (error, printed) =>
+      resolve([error?.code ?? 0, printed]),
+    ),
   ).then(([ended, printed]) => {
     expect(ended, printed).toBe(code)
     expect(printed).not.toMatch(/algo_local_|^\{"level"/m)
@@ -54,7 +56,8 @@ async function listKnownTowns() {
 async function openTerminal(line) {
   const terminal = await Terminal.open(line.split(' '), env, { columns: 160, rows: 50 }, folder)
   onTestFinished(() => terminal.close())
-  const shows = (text) => expect.poll(async () => (await terminal.lines()).join('\n'), patiently).toMatch(text)
+  const shows = (text) =>
+    expect.poll(async () => (await terminal.lines()).join('\n'), patiently).toMatch(text)
   const answer = async (question, ...keys) => {
     await shows(question)
     for (const key of keys) await terminal.press(key)
@@ -73,7 +76,9 @@ test('in the first week, a training is saved, and leads on', async () => {
   expect(printed).toContain('predicting "price": regression')
   request = /^ {2}curl [^]*?predict$/m.exec(printed)[0]
   const next = /^next: (.*)\n$(?![^])/m.exec(printed)[1]
-  expect(await shell(`${next.replace('NEW.csv', 'flats.csv')} --output scored.csv`)).toMatch(/price v1[^]*score on 300 rows/)
+  expect(await shell(`${next.replace('NEW.csv', 'flats.csv')} --output scored.csv`)).toMatch(
+    /price v1[^]*score on 300 rows/,
+  )
   expect(await listKnownTowns()).toEqual(['Bonn'])
 }, 300_000)
 
@@ -86,7 +91,9 @@ test('in the second week, the file has grown, and two wrong trainings change not
   const declined = await openTerminal(wrongTraining)
   await declined.answer(/v4 predicts "size", but v3 predicts "price"[^]*\[y\/N\]/, 'Enter')
   await declined.shows('exit code 0')
-  const interrupted = await openTerminal(`${wrongTraining} --algorithm gbdt -p n_estimators=10000 -p max_depth=12`)
+  const interrupted = await openTerminal(
+    `${wrongTraining} --algorithm gbdt -p n_estimators=10000 -p max_depth=12`,
+  )
   await interrupted.answer(/running +.*train|train .*running/, 'C-c')
   await interrupted.shows(/the run is cancelled\nexit code 130/)
   expect(await shell('celeriac models')).not.toContain('unfinished')
@@ -95,7 +102,9 @@ test('in the second week, the file has grown, and two wrong trainings change not
   const agreed = await openTerminal(wrongTraining)
   await agreed.answer('[y/N]', 'y', 'Enter')
   await agreed.shows(/celeriac models rollback price[^]*exit code 0/)
-  expect(await shell(`celeriac predict price --row '{"town": "Bonn", "price": "$5,000"}'`)).toContain('price v5')
+  expect(await shell(`celeriac predict price --row '{"town": "Bonn", "price": "$5,000"}'`)).toContain(
+    'price v5',
+  )
   await shell('celeriac models rollback price')
   expect(await listKnownTowns()).toEqual(['Bonn', 'Graz'])
 }, 600_000)
@@ -106,7 +115,13 @@ test('in the third week, a column is renamed, and a bad export is rolled back', 
   expect(await shell('celeriac run weekly.yaml', 1)).toContain('"size"')
   expect(await listKnownTowns()).toEqual(['Bonn', 'Graz'])
   const saved = readFileSync(join(folder, 'weekly.yaml'), 'utf8')
-  writeFileSync(join(folder, 'weekly.yaml'), saved.replace(/( *)refresh: true(,?)/, (all, blank, comma) => `${all}${comma ? '' : '\n'}${blank}rename: {area: size}${comma}`))
+  writeFileSync(
+    join(folder, 'weekly.yaml'),
+    saved.replace(
+      /( *)refresh: true(,?)/,
+      (all, blank, comma) => `${all}${comma ? '' : '\n'}${blank}rename: {area: size}${comma}`,
+    ),
+  )
   const [, wayBack] = /clearly worse than v3.*to go back: (.*)/.exec(await shell('celeriac run weekly.yaml'))
   expect(await listKnownTowns()).toEqual([])
   await shell(wayBack)

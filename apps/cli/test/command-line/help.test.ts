@@ -77,7 +77,7 @@ test('the first screen has about ten commands and one example, and fits a small 
   expect(err.match(/(?<=^ {2})[a-z]+(?= {2})/gm)?.join(' ')).toBe(
     'train predict models demo init run runs experiments standalone console worker call',
   )
-  expect(err).toMatch(/celeriac train members\.csv .*\n +celeriac predict renew --file/)
+  expect(err).toMatch(/celeriac train members\.csv .*\n +celeriac predict renew new/)
   for (const word of ['--help', 'help']) expect((await runCli(word)).out).toBe(err)
 })
 

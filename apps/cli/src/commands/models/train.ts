@@ -60,7 +60,7 @@ export const trainCommand: AddCommands = (program, cli) => {
     .synonyms('fit', 'automl')
     .commonOptions('--target', '--positive', '--deploy', '--algorithm', '--exclude', '--split', '--param')
     .examples(
-      'celeriac train members.csv --target renewed --deploy renew',
+      'celeriac train members.csv --target renewed --deploy renew --edition 2027',
       'celeriac train members.csv --target renewed --algorithm logistic_regression,hist_gbdt',
       'celeriac train --algorithm kmeans --dataset iris -p n_clusters=3 --deploy iris --alias champion',
     )
