@@ -76,7 +76,6 @@ test('a model of another column serves only after the question, and is rolled ba
   await page.getByRole('button', { name: 'Serve version 4 anyway' }).click({ timeout: 120_000 })
   const question = page.getByRole('dialog')
   await question.getByText('v4 predicts "wind", but v3 predicts "arrival"').waitFor()
-  if (process.env.SHOT) await page.screenshot({ path: process.env.SHOT })
   expect([await serving(), await console.findings()]).toEqual([3, []])
   await question.getByRole('button', { name: 'Serve version 4 anyway' }).click()
   await expect.poll(serving, { timeout: 60_000 }).toBe(4)

@@ -6,7 +6,10 @@ function complete(rows: number, type: string, distinct: number, given = {}) {
   const client = {
     getDataset: async () => ({ id: 1, name: 'table', rows }),
     listAlgorithms: async () => ({
-      items: [{ plain_name: 'hist_gbdt', params: { properties: { rare_positive: {} } } }],
+      items: ['hist_gbdt', 'random_forest'].map((name) => ({
+        plain_name: name,
+        params: { properties: { rare_positive: {}, task: {} } },
+      })),
     }),
     previewDataset: async () => ({ sampled_rows: rows, columns: [label] }),
   }
@@ -15,6 +18,7 @@ function complete(rows: number, type: string, distinct: number, given = {}) {
 
 test.each([
   [12, 'integer', 12, 'random_forest', 'regression', undefined],
+  [150, 'integer', 40, 'random_forest', 'regression', undefined],
   [12, 'integer', 2, 'random_forest', undefined, 'y'],
   [4, 'string', 2, 'random_forest', undefined, undefined],
   [5_000, 'string', 3, 'hist_gbdt', undefined, 'y'],
@@ -29,6 +33,12 @@ test.each([
 test("the user's choices take precedence", async () => {
   const given = { algorithm: 'knn', split: 0.5, transforms: [] }
   expect(await complete(12, 'integer', 12, given)).toEqual({ dataset: 1, target: 'y', params: {}, ...given })
+})
+
+test('a named trainer learns hundreds of repeated prices as numbers, and 26 codes as classes', async () => {
+  const named = { algorithm: 'random_forest' }
+  expect((await complete(900, 'integer', 313, named)).params).toEqual({ task: 'regression' })
+  expect((await complete(900, 'integer', 26, named)).params).toEqual({})
 })
 
 test('the rarer of two labels is positive, if the trainer has that parameter', async () => {

@@ -16,6 +16,7 @@ interface TrainingChoice {
   /** The labels whose shares the held-out rows should keep. */
   readonly stratify: string | undefined
   readonly hasTwoLabels?: boolean
+  readonly isRegression?: boolean
 }
 
 /** Trainers take up to this many different whole numbers for classes. */
@@ -32,7 +33,11 @@ export async function completeTraining(
 ): Promise<TrainingRequest> {
   const { target, split, evaluate, transforms, group_col: group, time_col: time } = request
   const dataset = await client.getDataset(request.dataset)
-  const { algorithm, params, stratify, hasTwoLabels } = await chooseTraining(client, dataset, target)
+  const { algorithm, params, stratify, hasTwoLabels, isRegression } = await chooseTraining(
+    client,
+    dataset,
+    request,
+  )
   const holdsOut = split === undefined && evaluate !== false && target !== undefined
   report(
     `training ${[request.algorithm ?? algorithm].flat().join(', ')} on ${dataset.name} (${dataset.rows ?? '?'} rows)${holdsOut ? '; a fifth of the rows is held out for the metrics' : ''}`,
@@ -40,13 +45,14 @@ export async function completeTraining(
   if (holdsOut && (dataset.rows ?? Infinity) < tinyRows)
     report('warning: with so few rows, the metrics are only a rough guide')
   const trainer = request.algorithm ?? algorithm
-  const prefersRarer = hasTwoLabels === true && (await takesRarePositive(client, trainer))
+  const known = hasTwoLabels || isRegression ? await listParams(client, trainer) : []
   return {
     ...request,
     algorithm: trainer,
     params: {
       ...(request.algorithm === undefined && params),
-      ...(prefersRarer && { rare_positive: true }),
+      ...(hasTwoLabels && known.includes('rare_positive') && { rare_positive: true }),
+      ...(isRegression && known.includes('task') && { task: 'regression' }),
       ...request.params,
     },
     ...(holdsOut && { split: { test: heldOutShare, ...((group ?? time) === undefined && { stratify }) } }),
@@ -54,19 +60,19 @@ export async function completeTraining(
   }
 }
 
-/** A list needs no such parameter, and a custom trainer or an older server would refuse it. */
-async function takesRarePositive(client: Client, trainer: string | readonly string[]): Promise<boolean> {
+/** A custom trainer or an older server would refuse a parameter that it does not know. A list chooses for itself. */
+async function listParams(client: Client, trainer: string | readonly string[]): Promise<string[]> {
   const { items } = await client.listAlgorithms({})
   const known = items.find((each) => each.plain_name === trainer || each.algo_name === trainer)?.params[
     'properties'
   ]
-  return isMapping(known) && 'rare_positive' in known
+  return isMapping(known) ? Object.keys(known) : []
 }
 
 async function chooseTraining(
   client: Client,
   { id, rows }: DatasetView,
-  target: string | undefined,
+  { target, algorithm: named }: TrainingRequest,
 ): Promise<TrainingChoice> {
   // Workers read some files that have no preview, and the training request reports an unknown target.
   const preview = await client.previewDataset(id, { rows: 0 }).catch(() => null)
@@ -74,9 +80,13 @@ async function chooseTraining(
   const { algorithm, params } = chooseAlgorithm(rows ?? Infinity)
   if (preview === null || label === undefined) return { algorithm, params, stratify: undefined }
   const isRepeated = label.distinct <= Math.max(2, (preview.sampled_rows - label.nulls) / 2)
-  // The trainer would take the 15 prices of a tiny table for 15 classes.
-  if ((label.type === 'integer' || label.type === 'number') && !isRepeated)
-    return { algorithm, params: { ...params, task: 'regression' }, stratify: undefined }
+  // A named trainer has always taken a few dozen whole numbers for classes.
+  const isContinuous =
+    label.distinct > (named === undefined ? mostClasses : 5 * mostClasses) ||
+    label.top.some(({ value }) => Math.abs(Number(value) % 1) > 0)
+  // Some trainers would take the 15 prices of a tiny table, or the 300 of a large one, for classes.
+  if ((label.type === 'integer' || label.type === 'number') && (!isRepeated || isContinuous))
+    return { algorithm, params, stratify: undefined, isRegression: true }
   // A class of fewer than three rows has none held out.
   const hasClasses = label.distinct <= mostClasses && label.nulls === 0 && (label.top[0]?.count ?? 0) >= 3
   return { algorithm, params, stratify: hasClasses ? target : undefined, hasTwoLabels: label.distinct === 2 }
