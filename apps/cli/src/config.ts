@@ -11,12 +11,14 @@ import {
 import type { ConfigSchema, LoadedConfig } from '@celeriac/runtime/config'
 import { defaultDataDir, findDataDir } from './client/installation.ts'
 
+export const standalonePort = 8780
+
 /** Settings of commands that talk to a server; `docs/reference/configuration.md` lists them (test-synced). */
 export const clientConfigSchema = {
   server: setting({
     type: urlSetting(['http', 'https']),
     env: 'CELERIAC_SERVER',
-    default: 'http://127.0.0.1:8780',
+    default: `http://127.0.0.1:${standalonePort}`,
     description: 'Address of the scheduler.',
   }),
   context: optionalSetting({

@@ -8,7 +8,12 @@ function processInterrupt(): Interrupt {
   let controller: AbortController | null = null
   const open = (): AbortController => {
     const opened = new AbortController()
-    process.once('SIGINT', () => opened.abort())
+    // The listener stays, because the live screen's library ends the process if it finds no other. A second Ctrl-C ends it.
+    const interrupt = (): void => {
+      if (!opened.signal.aborted) return opened.abort()
+      process.off('SIGINT', interrupt).kill(process.pid, 'SIGINT')
+    }
+    process.on('SIGINT', interrupt)
     return opened
   }
   return {

@@ -54,6 +54,8 @@ DECLARE
 	v_old model_versions;
 	v_was record;
 	v_is record;
+	v_old_spread numeric;
+	v_new_spread numeric := (read_model_score(p_new.deployment, 'baseline_mae')).score;
 	v_metric text;
 	v_finding text;
 BEGIN
@@ -63,6 +65,7 @@ BEGIN
 	END IF;
 	v_was := read_model_purpose(v_old.deployment);
 	v_is := read_model_purpose(p_new.deployment);
+	v_old_spread := (read_model_score(v_old.deployment, 'baseline_mae')).score;
 	IF v_is.target <> v_was.target THEN
 		v_finding := format('predicts %s, but v%s predicts %s', to_jsonb(v_is.target), v_old.version, to_jsonb(v_was.target));
 	ELSIF v_is.task <> v_was.task THEN
@@ -71,6 +74,8 @@ BEGIN
 		AND NOT ARRAY(SELECT jsonb_array_elements(v_old.deployment -> 'classes')) && ARRAY(SELECT jsonb_array_elements(p_new.deployment -> 'classes'))
 	THEN
 		v_finding := format('answers with none of the labels of v%s', v_old.version);
+	ELSIF greatest(v_old_spread, v_new_spread) > 10 * least(v_old_spread, v_new_spread) THEN
+		v_finding := format('has labels on another scale than v%s, as if their unit had changed', v_old.version);
 	END IF;
 	IF v_finding IS NOT NULL THEN
 		RETURN jsonb_build_object('code', 'target_changed', 'message', format('v%s %s', p_new.version, v_finding));

@@ -70,15 +70,15 @@ test('the guide leads from a file to weekly retraining, an HTTP call and a rollb
   await expect(shell(retrain)).rejects.toMatchObject({ stdout: expect.stringContaining('spend') })
   expect(await ask()).toMatchObject({ model: good.model, predictions: good.predictions })
 
-  // An export with swapped labels wins on its own rows.
+  // An export with swapped labels wins on its own rows, and must still stay out.
   const swapped = range(0, 400)
     .map(customer)
     .map((row) => ({ ...row, churn: row.churn === 'stay' ? 'churn' : 'stay' }))
   await writeRows(file, swapped)
   await shell(retrain)
-  expect((await ask()).model.version).toBe(3)
-  await shell(rollback)
   expect(await ask()).toMatchObject({ model: good.model, predictions: good.predictions })
+  await shell(rollback)
+  expect((await ask()).model.version).toBe(1)
 })
 
 async function celeriac(...words: string[]) {
@@ -90,7 +90,7 @@ async function celeriac(...words: string[]) {
 /** Trains on `first`, and returns a function that runs the weekly DAG on other rows. */
 async function prepare(name: string, first: readonly object[], ...flags: string[]) {
   const folder = join(platform.scratchDir, name)
-  const [file, saved, promote] = ['rows.csv', 'saved.yaml', 'weekly/promote.yaml'].map((each) =>
+  const [file, saved, promote] = ['rows.csv', 'saved.yaml', `weekly/retrain-${name}.yaml`].map((each) =>
     join(folder, each),
   ) as [string, string, string]
   await mkdir(folder)
@@ -128,6 +128,11 @@ test('a regression on a moving window is compared on unseen rows, and a worse mo
   )
   expect(worse.evaluate.metrics.rmse).toBeGreaterThan(worse.champion_evaluate.metrics.rmse)
   expect(worse.deploy.state).toBe('skipped')
+  const inHundreds = await week(
+    range(700, 1_300).map((n) => ({ ...customer(n), spend: `$${(customer(n).spend / 100).toFixed(4)}` })),
+  )
+  expect(inHundreds.evaluate.metrics.rmse).toBeLessThan(inHundreds.champion_evaluate.metrics.rmse)
+  expect(inHundreds.deploy.state).toBe('skipped')
 })
 
 test('with a time column the latest rows decide, and without unseen rows the serving version stays', async () => {
@@ -172,7 +177,7 @@ test('a table of few distinct rows still has rows to compare on, and a group tha
   await celeriac('train', file, '--target', 'churn', '--deploy', 'coarse', '--save', `${file}.yaml`)
   await celeriac('init', 'promote', platform.scratchDir, '--from', `${file}.yaml`)
   await writeRows(file, range(0, 400).map(coarse))
-  const { operators } = await celeriac('run', join(platform.scratchDir, 'promote.yaml'), '--watch')
+  const { operators } = await celeriac('run', join(platform.scratchDir, 'retrain-coarse.yaml'), '--watch')
   expect(operators.find(({ id }: { id: string }) => id === 'split').metrics.second_rows).toBe(80)
 
   const visit = (n: number) => ({ shop: `s${n % 20}`, ...customer(n) })

@@ -16,7 +16,7 @@ mkdirSync(join(folder, '.celeriac'))
 afterAll(() => rmSync(folder, { recursive: true }))
 const inherited = Object.entries(process.env).filter(([name]) => !/^CELERIAC_(?!PYTHON$)/.test(name))
 const env = { ...Object.fromEntries(inherited), NO_COLOR: '1', XDG_CONFIG_HOME: folder }
-const patiently = { timeout: 120_000, interval: 200 }
+const patiently = { timeout: 90_000, interval: 200 }
 
 const surcharges = { Bonn: 0, Graz: 4_000, Bern: 9_000 }
 const priceOf = (size, town) => 100 * size + surcharges[town]
@@ -84,7 +84,7 @@ test('in the first week, a training is saved, and leads on', async () => {
 
 test('in the second week, the file has grown, and two wrong trainings change nothing', async () => {
   writeFlats(['Bonn', 'Graz'])
-  expect(await shell('celeriac run weekly.yaml')).not.toContain('warning')
+  expect(await shell('celeriac run weekly.yaml')).toMatch(/^(?![^]*warning)[^]*model price v2 now serves/)
   expect(await listKnownTowns()).toEqual(expect.arrayContaining(['Bonn', 'Graz']))
   expect(await shell('celeriac run weekly.yaml')).toContain('v3 was trained on exactly the rows of v2')
 
@@ -128,6 +128,9 @@ test('in the third week, a column is renamed, and a bad export is rolled back', 
   expect(await listKnownTowns()).toEqual(['Bonn', 'Graz'])
   writeFlats(towns, { header })
   await shell('celeriac run weekly.yaml')
+  expect(await shell('celeriac predict price flats.csv --rename area:size -o scored.csv')).toContain(
+    'score on 900',
+  )
   expect(await listKnownTowns()).toEqual(towns)
 }, 600_000)
 

@@ -13,9 +13,18 @@ export function readPlainName(algoName: string): string {
   return manifest.plain_name ?? algoName.replace(/^algo_local_/, '')
 }
 
-/** Workers and servers name built-in algorithms in full. A name in quotes is the user's own text, and stays. */
+const plainParams: Readonly<Record<string, string>> = {
+  pre_value: 'positive',
+  x_cols: 'features',
+  y_col: 'target',
+}
+
+/** Workers and servers give built-in algorithms and parameters their internal names. A name in quotes is the user's own text, and stays. */
 export const usePlainNames = (message: string): string =>
-  message.replaceAll(/(?<![\w"'/.])algo_(?:local|dc)_\w+/g, readPlainName)
+  message.replaceAll(
+    /(?<![\w"'/.])(?:algo_(?:local|dc)_\w+|(?:pre_value|x_cols|y_col)\b)/g,
+    (name) => plainParams[name] ?? readPlainName(name),
+  )
 
 /** `nameOf` gives an algorithm or a Celery task. Thousands of rows share a few names, so each is read once. */
 export function algorithmColumn<Row>(nameOf: (row: Row) => string): Column<Row> {

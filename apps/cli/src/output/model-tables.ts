@@ -57,7 +57,7 @@ export const modelTable = (models: readonly ModelView[], io: Io): string =>
         shrinksTo: 8,
       },
       { title: 'predicts', value: targetOf, shrinksTo: 8 },
-      { title: 'score', value: (model) => pairs(pickMetrics(model, 1), 4), shrinksTo: 10 },
+      { title: 'score', value: (model) => pairs(pickMetrics(model, 1), 4) },
       {
         title: 'served by',
         isOptional: true,

@@ -76,6 +76,13 @@ test.each([
   ],
   ['a version of release 0.5', { params: { y_col: 'cost' } }, churn(0.9), 'target_changed', '"churn"'],
   ['an import of another task', cost(10), { classes: [0, 1] }, 'target_changed', 'is a classification'],
+  [
+    'another unit',
+    cost(9, { metrics: { baseline_mae: 8_300 } }),
+    cost(1, { metrics: { baseline_mae: 100 } }),
+    'target_changed',
+    'scale',
+  ],
   ['a lower AUC', churn(0.9), churn(0.8), 'worse_than_serving', 'auc is 0.8, against 0.9.'],
   ['a higher error', cost(10), cost(15.12345), 'worse_than_serving', 'mae is 15.1, against 10.'],
   [

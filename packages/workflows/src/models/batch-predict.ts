@@ -9,6 +9,7 @@ import {
   findColumnName,
   findHeldVersion,
   heldModelError,
+  shellWord,
   type DatasetRecord,
   type JsonObject,
   type ModelVersionRecord,
@@ -95,7 +96,8 @@ function problemsOf(
       .filter((input) => findColumnName(input.name, names) === undefined)
       .map((input) => {
         const near = advice(input.name)
-        const hint = near === undefined ? '' : `; ${near} may be it: rename that column`
+        const hint =
+          near === undefined ? '' : `; ${near} may be it: add --rename ${shellWord(`${near}:${input.name}`)}`
         const message = `${name} v${version} needs the column ${input.name} (${input.type}), which the data set does not have`
         return problem('unknown_column', 'dataset', message + hint, near)
       }),

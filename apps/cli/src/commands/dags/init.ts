@@ -49,10 +49,10 @@ export const initCommand: AddCommands = (program, { io }) => {
         if (flags.from !== undefined) {
           if (name !== 'promote' || flags.dataOnly)
             throw usageFault(`use --from as in: celeriac init promote --from ${shellWord(flags.from)}`)
-          const document = join(directory, 'promote.yaml')
-          refuseExisting(document)
           const { createPromoteDocument } = await import('./promote-document.ts')
-          await writeNewFile(document, await createPromoteDocument(flags.from, document))
+          const { file: document, text } = await createPromoteDocument(flags.from, directory)
+          refuseExisting(document)
+          await writeNewFile(document, text)
           return printResult(io, flags, { document }, () => [
             `wrote ${document}; it retrains on Mondays at 06:00 UTC while celeriac standalone is running`,
             `next: celeriac run ${shellWord(document)} --watch`,

@@ -5,6 +5,7 @@ import type { DagDocument } from '@celeriac/dag'
 import { dirname, isAbsolute, join, relative } from 'node:path'
 import { z } from 'zod'
 import { usageFault } from '../../cli-fault.ts'
+import { asFileName } from '../../client/download-file.ts'
 import { readInput } from '../read-input.ts'
 
 const operator = <Shape extends z.ZodRawShape>(params: Shape) =>
@@ -28,10 +29,21 @@ const isSaved = (value: unknown): value is z.output<typeof savedSchema> =>
   savedSchema.safeParse(value).success
 
 const heading = `# Trains every Monday on the file as it is then. The new model serves only if it is no worse than the serving
-# version, on rows that neither was trained on.
+# version, on rows that neither was trained on. If the serving version is far worse than guessing there, the labels
+# have probably been swapped or have another unit, and it stays.
 `
 
-export async function createPromoteDocument(from: string, to: string): Promise<string> {
+const conditions = {
+  auc: 'evaluate.auc >= champion_evaluate.auc AND champion_evaluate.auc > 0.3',
+  accuracy:
+    'evaluate.accuracy >= champion_evaluate.accuracy AND champion_evaluate.accuracy > evaluate.baseline_accuracy / 3',
+  rmse: 'evaluate.rmse <= champion_evaluate.rmse AND champion_evaluate.rmse < 5 * evaluate.baseline_rmse',
+}
+
+export async function createPromoteDocument(
+  from: string,
+  folder: string,
+): Promise<{ file: string; text: string }> {
   const text = await readInput(from)
   const root = readYaml(text, defaultDagLimits, new ProblemList(text, defaultDagLimits.problems))
   const saved: unknown = root && decodeExact(exactOf(root))
@@ -46,9 +58,8 @@ export async function createPromoteDocument(from: string, to: string): Promise<s
   const { test, time, column, group = column } = split.params
   const isNumber = train.params['task'] === 'regression' || train['algo_name'] === 'linear_regression'
   const metric = isNumber ? 'rmse' : train.params['positive'] === undefined ? 'accuracy' : 'auc'
-  const when = `evaluate.${metric} ${isNumber ? '<=' : '>='} champion_evaluate.${metric}`
   const { path } = read.params
-  read.params.path = isAbsolute(path) ? path : relative(dirname(to), join(dirname(from), path))
+  read.params.path = isAbsolute(path) ? path : relative(folder, join(dirname(from), path))
   const document = {
     ...top,
     name: `retrain-${name}`,
@@ -68,12 +79,13 @@ export async function createPromoteDocument(from: string, to: string): Promise<s
           algo_name: 'split_unseen',
           params: JSON.parse(JSON.stringify({ test, time, group })) as object,
         },
-        deploy: { ...deploy, params: { ...deploy.params, alias: 'champion' }, when },
+        deploy: { ...deploy, params: { ...deploy.params, alias: 'champion' }, when: conditions[metric] },
         champion: { algo_name: 'load_model', params: { model: name } },
         champion_predict: { algo_name: 'predict' },
         champion_evaluate: evaluate,
       },
     },
   }
-  return heading + dumpCompactDagDocument(document as unknown as DagDocument)
+  const file = join(folder, `retrain-${asFileName(name)}.yaml`)
+  return { file, text: heading + dumpCompactDagDocument(document as unknown as DagDocument) }
 }

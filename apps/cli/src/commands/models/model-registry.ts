@@ -83,8 +83,8 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     // It serves only the warning, so a failure must not prevent the move.
     const before = await client.getModelRoute(name).catch(() => null)
     const state = await showLoadProgress(move(client), { client, name, io })
-    // A rollback can change the serving version without an alias.
-    const after = alias in state.aliases ? null : await client.getModelRoute(name).catch(() => null)
+    // The state does not say which version serves, and a rollback can change that without an alias.
+    const after = await client.getModelRoute(name).catch(() => null)
     printState(flags.json === true ? state : { ...state, ...after }, flags)
     const from = alias === championAlias ? before?.primary?.version : before?.aliases[alias]
     await warnOfMove(client, name, from, state.aliases[alias] ?? after?.primary?.version)

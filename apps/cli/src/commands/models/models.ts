@@ -82,6 +82,11 @@ export const modelCommands: AddCommands = (program, cli) => {
     )
     .addOption(new Option('-o, --output <file>', 'write the scored table to this file').conflicts('row'))
     .addOption(formatOption('csv').conflicts('row'))
+    .option(
+      '--rename <old:new>',
+      'give a column of the file the name that the model knows; repeatable',
+      collect,
+    )
     .option('--row <json>', 'a row as a JSON object; repeatable; - reads a list from stdin', collect)
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')

@@ -30,6 +30,7 @@ export interface PredictFileFlags extends RemoteFlags, Pick<FormatFlags, 'format
   readonly version?: number
   readonly alias?: string
   readonly explain?: boolean
+  readonly rename?: readonly string[]
 }
 
 const mostShownRows = 50
@@ -126,11 +127,11 @@ async function submitFile(
   const rename = Object.entries(trainedOn?.rename ?? {})
     .filter(([, to]) => inputs.includes(to))
     .map((pair) => pair.join(':'))
-  if (rename.length > 0) io.err(`renamed as in training: ${rename.join(', ')}`)
+  if (rename.length > 0 && flags.rename === undefined) io.err(`renamed as in training: ${rename.join(', ')}`)
   const dataset = await uploadDataset(
     client,
     file,
-    { ...reading, rename, name: `predict-${randomUUID()}` },
+    { ...reading, rename: flags.rename ?? rename, name: `predict-${randomUUID()}` },
     io,
   ).catch((thrown: unknown) => {
     const fault = toFault(thrown)

@@ -3,10 +3,11 @@ import type { Client } from '@celeriac/client'
 import type { ModelSignature } from '@celeriac/contracts'
 import type { TaskView } from '@celeriac/contracts/http'
 import { isModelDoubt, shellWord } from '@celeriac/core'
+import { httpPortSetting } from '@celeriac/runtime/config'
 import { join, relative } from 'node:path'
 import type { RemoteFlags } from '../../cli.ts'
 import { placeOf } from '../../client/place.ts'
-import { clientConfigSchema } from '../../config.ts'
+import { readSettings, standalonePort } from '../../config.ts'
 
 /** A wider row would fill the screen. */
 const mostInputs = 50
@@ -85,7 +86,9 @@ async function writeRequest(
   const token = isConfigured
     ? '$CELERIAC_API_TOKEN'
     : `$(cat ${shellWord(relative('.', join(dataDir, 'token')))})`
-  const url = `${isOnDemand ? clientConfigSchema.server.default : server.replace(/\/+$/, '')}/api/v1/models/${encodeURIComponent(name)}/predict`
+  const { httpPort } = (await readSettings({ httpPort: httpPortSetting(standalonePort) }, { ...flags }))
+    .config
+  const url = `${isOnDemand ? `http://127.0.0.1:${httpPort || standalonePort}` : server.replace(/\/+$/, '')}/api/v1/models/${encodeURIComponent(name)}/predict`
   return [
     `  curl -H "Authorization: Bearer ${token}" -H 'Content-Type: application/json' \\`,
     `    -d ${shellWord(body)} ${/^[\w:./%-]+$/.test(url) ? url : shellWord(url)}`,

@@ -33,7 +33,7 @@ import {
   wholeNumber,
   type PageFlags,
 } from '../options.ts'
-import { askFirstHeaders, settleHeldVersions } from '../models/ask-first.ts'
+import { askFirstHeaders, describeDeployment, settleHeldVersions } from '../models/ask-first.ts'
 import { dryRunLines } from '../../output/dry-run-lines.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 import { tagOption } from './tag-option.ts'
@@ -195,6 +195,7 @@ export async function follow(client: Client, runId: string, cli: Cli, flags: Rem
   else {
     if (!io.isTty) io.out(runHeadline(run, Date.now(), io))
     printEnd({ ...run, held_versions: [] }, cli)
+    for (const line of await describeDeployment(client, run)) io.out(line)
     await settleHeldVersions(client, run, flags, io)
   }
   return run

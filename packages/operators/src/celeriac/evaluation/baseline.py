@@ -109,7 +109,7 @@ def warn_of_many_classes(ctx: Context, labels: Collection[object], target: str) 
         ctx.warn(
             "many_classes",
             f'The target "{target}" has {count} different texts, and the model learns each as a class. '
-            "If they stand for numbers, read the column as numbers. Otherwise merge rare classes.",
+            "If they stand for numbers, upload the column with the type amount. Otherwise merge rare classes.",
         )
 
 
