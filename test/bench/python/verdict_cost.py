@@ -13,6 +13,7 @@ import time
 from pathlib import Path
 
 from celeriac.algorithms import algo_local_model_2c_eval, algo_local_model_predict
+from celeriac.context.provenance import ProvenanceContext
 from celeriac.learning import training
 from celeriac.runner.operator_task import execute
 
@@ -22,6 +23,7 @@ CHECKS = [
     (algo_local_model_predict, "warn_of_missing_features"),
     (algo_local_model_2c_eval, "compare_binary"),
     (algo_local_model_2c_eval, "judge"),
+    (ProvenanceContext, "_warn_of_leakage"),
 ]
 seconds = {}
 

@@ -256,7 +256,7 @@ test('a weekly schedule is made without cron, and Home reports that its file has
   for (const _ of [1, 2])
     await platform.api.waitFor((await call('POST', 'schedules/mondays/trigger')).run_id, ['succeeded'])
   await console.goto('/schedules?schedule=mondays')
-  await page.getByRole('region', { name: 'Past times' }).getByText('doubtful result').waitFor()
+  await page.getByRole('region', { name: 'Past times' }).getByText('suspicious result').waitFor()
   await console.goto('/')
   await causes(page).getByRole('link', { name: 'Check the result' }).click()
   await page.getByRole('button', { name: /^step: data set "orders" is the same/ }).waitFor()

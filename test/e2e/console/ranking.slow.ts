@@ -56,9 +56,9 @@ test('a leaking winner does not replace a sound one, and is trained again withou
   await page.getByRole('button', { name: 'Leave out “delay”' }).click()
   await page.getByRole('link', { name: 'trips, version 3' }).click({ timeout: 120_000 })
   await page.getByRole('region', { name: 'Columns that matter' }).getByText('port', { exact: true }).waitFor()
-  await expect.poll(() => page.getByText('doubtful', { exact: true }).count()).toBe(1)
+  await expect.poll(() => page.getByText('has warnings', { exact: true }).count()).toBe(1)
   await console.goto('/experiments')
-  const doubtful = page.getByRole('row').filter({ hasText: 'doubtful' })
+  const doubtful = page.getByRole('row').filter({ hasText: 'has warnings' })
   await doubtful.waitFor()
   expect(await doubtful.locator('[data-best]').count()).toBe(0)
   // The sound models may be within noise of each other, so neither need have a star.

@@ -87,7 +87,7 @@ const holdTexts = {
   draft: 'it comes from a draft',
   older_due_time: 'a later run has already deployed (a rerun or partial run is as old as its source)',
   serving_mismatch: 'it scores raw rows differently than the DAG did',
-  doubtful: 'it is doubtful, and would have replaced a sound version',
+  doubtful: 'it has warnings, and would have replaced a sound version',
 } as const
 
 /** Explains each model version that the run registered without changing what is served. */

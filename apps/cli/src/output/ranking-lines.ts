@@ -18,9 +18,10 @@ export const describeImportance = (columns: RankingView['important_columns']): s
   columns.map(({ column, share }) => `${legible(column)} ${Math.round(share * 100)} %`).join(', ')
 
 export function* rankingLines(
-  { metric, folds, entries, important_columns: columns }: RankingView,
+  { metric, folds, entries, withheld, important_columns: columns }: RankingView,
   io: TableRoom,
 ): Generator<string> {
+  if (withheld === true) return yield 'no ranking: copies of rows inflate the scores; set keep_copies'
   yield `ranking on ${folds} folds of the training rows:`
   yield renderTable<RankingView['entries'][number]>(
     [

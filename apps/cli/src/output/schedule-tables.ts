@@ -239,7 +239,7 @@ export const firingTable = (firings: readonly FiringView[], zone: string, io: Io
       {
         title: 'outcome',
         value: ({ reason, message, causes = [], run_state: state, is_doubtful: isDoubtful }) =>
-          [isDoubtful ? 'doubtful result' : state, reason, message, causes.map(causeText).join('; ')]
+          [isDoubtful ? 'suspicious result' : state, reason, message, causes.map(causeText).join('; ')]
             .filter(Boolean)
             .join(': '),
         shrinksTo: 10,

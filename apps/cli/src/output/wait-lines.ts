@@ -54,6 +54,7 @@ export function valueText(value: unknown): string {
 }
 
 function describeValue(id: string, name: string, value: unknown, io: TableRoom): string[] {
+  if (name === 'checked' && String(value).startsWith('Checked: ')) return [oneLine(`${id}: ${String(value)}`)]
   const ranking = name === 'ranking' ? rankingSchema.safeParse(value).data : undefined
   if (ranking === undefined) return [oneLine(`${id}.${name} = ${valueText(value)}`)]
   return `${oneLine(id)}: ${[...rankingLines(ranking, io)].join('\n')}`.split('\n')

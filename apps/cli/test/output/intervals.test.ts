@@ -42,7 +42,7 @@ test.each([
 })
 
 test.each([
-  ['doubtful_runs', 0, /doubtful result of load.*fewer_rows: only 3.*status r1/s],
+  ['doubtful_runs', 0, /suspicious result of load.*fewer_rows: only 3.*status r1/s],
   ['failed_runs', 1, /failed at load/],
 ])('attention --check lists %s and exits with %i', async (kind, code, text) => {
   const cause = { run_id: 'r1', operator_id: 'load', code: 'fewer_rows', message: 'only 3' }

@@ -6,10 +6,12 @@ import { Table } from '../ui/table.tsx'
 import { isKnownMeasure } from './measures.ts'
 import styles from './report.module.css'
 
-export function Ranking({ ranking: { metric, folds, entries } }: { readonly ranking: RankingView }) {
+export function Ranking({ ranking }: { readonly ranking: RankingView }) {
+  const { metric, folds, entries, withheld } = ranking
   const { t, i18n } = useTranslation('models')
   const { number } = useFormats()
   const titleOf = useAlgorithmTitle()
+  if (withheld === true) return <p>{t('ranking.withheld')}</p>
   const nameOf = (name: string): string => (name === 'baseline' ? t('ranking.baseline') : titleOf(name))
   const list = (wanted: string): string =>
     new Intl.ListFormat(i18n.language).format(

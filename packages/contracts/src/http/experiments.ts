@@ -52,7 +52,7 @@ const experimentSchema = runSummarySchema.omit({ operator_counts: true, cached_o
   doubts: z
     .array(z.string())
     .optional()
-    .describe('Codes of the warnings that make its scores doubtful. Absent if there are none.'),
+    .describe('Codes of the warnings that make its scores unreliable. Absent if there are none.'),
   doubtful_metrics: z
     .array(z.string())
     .optional()

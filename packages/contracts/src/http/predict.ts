@@ -130,7 +130,7 @@ export const predictionSchema = named(
       .array(warningSchema)
       .optional()
       .describe(
-        'Reasons to doubt the predictions, one per input and code, and at most 20 about inputs. Absent if there are none.',
+        'Warnings about the predictions, one per input and code, and at most 20 about inputs. Absent if there are none.',
       ),
   }),
 )

@@ -9,6 +9,7 @@ export const importantColumnsSchema = z
 export const rankingSchema = z.object({
   metric: z.string(),
   folds: z.int(),
+  withheld: z.boolean().optional().describe('True if copies inflate the scores. Do not rely on the order.'),
   entries: z
     .array(
       z.object({

@@ -79,12 +79,13 @@ export const taskResultViewSchema = named(
         'Training and evaluation metrics. If both have the same name, the evaluation metric takes precedence.',
       ),
     ranking: rankingSchema.exactOptional().describe('Present if the run compared algorithms.'),
+    checked: z.string().optional().describe('What the evaluation checked, and what it could not.'),
     outputs: z.array(artifactAtSchema).describe('Outputs of the last stages, and models.'),
     positive_label: z.string().optional().describe('The label that precision, recall, F1 and AP measure.'),
     warnings: z
       .array(operatorWarningSchema.extend({ operator_id: z.string() }))
       .exactOptional()
-      .describe('Reasons to doubt the result, from all stages. Absent if there are none.'),
+      .describe('Warnings from all stages. Absent if there are none.'),
     value: z.unknown().describe('What a plain task returned; null for runs.'),
   }),
 )

@@ -9,6 +9,8 @@ export const doubtCodes: ReadonlySet<string> = new Set<WarningCode>([
   'no_better_than_baseline',
   'similar_labels',
   'leakage',
+  'copied_rows',
+  'nearly_perfect',
 ])
 
 export const isModelDoubt = (code: string): boolean => doubtCodes.has(code)

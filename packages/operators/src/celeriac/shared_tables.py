@@ -8,10 +8,15 @@ DOUBT_CODES: Final = (
     "no_better_than_baseline",
     "similar_labels",
     "leakage",
+    "copied_rows",
+    "nearly_perfect",
 )
 VERDICTS: Final = (
     "no_better_than_baseline",
     "leaking_feature",
+    "copied_rows",
+    "nearly_perfect",
+    "split_ignores_time",
     "similar_labels",
     "target_changed",
     "worse_than_serving",

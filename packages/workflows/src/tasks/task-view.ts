@@ -64,13 +64,14 @@ const categoryOf = ({ algoName }: PlanOperator, { algorithms }: TaskViewDeps): s
 
 async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultView> {
   const metrics: Record<string, number> = {}
-  let positive: unknown
+  let positive: unknown, checked: unknown
   // Training first: numbers of an evaluation are about rows that the model has not seen.
   for (const category of ['train', 'evaluate'])
     for (const operator of run.plan.operators)
       if (categoryOf(operator, deps) === category) {
         const result = run.tasks[operator.ordinal]?.result
         Object.assign(metrics, result?.metrics)
+        checked = result?.values?.['checked'] ?? checked
         // A sensitive operator has no metrics here, so its label stays hidden too.
         if (Object.keys(result?.metrics ?? {}).some(dependsOnLabel))
           positive = result?.values?.['positive_label']
@@ -99,6 +100,7 @@ async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultV
     model: await modelOf(run, deps),
     metrics,
     ...(typeof positive === 'string' && { positive_label: positive }),
+    ...(typeof checked === 'string' && { checked }),
     ...readRanking(run),
     outputs,
     ...(warnings.length > 0 && { warnings }),

@@ -1,7 +1,7 @@
 /** How a training request holds rows out: at random, by remainder, by group or by time. */
 import type { TrainBody } from '@celeriac/contracts'
 import type { DatasetColumn, JsonObject } from '@celeriac/core'
-import type { AlgorithmManifest } from '@celeriac/dag'
+import { comparisonAlgorithm, type AlgorithmManifest } from '@celeriac/dag'
 import { textOf, type TrainingSplit } from './training.ts'
 import type { Report } from './training-problems.ts'
 
@@ -32,9 +32,13 @@ export function readHoldOut(
   })
   if (group !== null && time !== null)
     report('contradiction', 'time_col', 'rows are held out by group or by time, not both; remove one of them')
+  const isByTime = time !== null || params['splitting'] === 'time'
+  // Groups and time decide on their own where a row goes.
+  const keepsCopies =
+    group === null && !isByTime && (body.keep_copies ?? trainer?.algo_name === comparisonAlgorithm)
+  if (keepsCopies && Object.hasOwn(trainer?.params.properties ?? {}, 'keep_copies')) params['keep_copies'] ??= true
   const given = typeof body.split === 'number' ? { test: body.split, seed: 0 } : body.split
   if (given === undefined) return { split: null, group, time, params }
-  const isByTime = time !== null || params['splitting'] === 'time'
   if ('column' in given) {
     if (given.remainder >= given.modulus)
       report('invalid_value', 'split.remainder', `must be less than the modulus ${given.modulus}`)
@@ -46,7 +50,7 @@ export function readHoldOut(
       )
     return { split: given, group, time, params }
   }
-  if (!isByTime) return { split: { ...given, ...(group !== null && { group }) }, group, time, params }
+  if (!isByTime) return { split: { ...given, ...(group !== null && { group }), ...(keepsCopies && { keepsCopies }) }, group, time, params }
   if (given.stratify !== undefined)
     warn('ignored_key', 'split.stratify', 'stratify is ignored, because the latest rows are held out')
   return { split: { test: given.test, seed: given.seed, time }, group, time, params }

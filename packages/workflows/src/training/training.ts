@@ -35,6 +35,7 @@ export type TrainingSplit =
   | Extract<TrainBody['split'], { column: string }>
   | (Extract<TrainBody['split'], { test: number }> & {
       readonly group?: string
+      readonly keepsCopies?: true
       /** Present if the latest rows are held out; null if the rows are already in the order of time. */
       readonly time?: string | null
     })

@@ -46,7 +46,7 @@ const wordings: Record<
     `status ${run}`,
   ],
   doubtful_runs: ({ subject, count, operator_id: operator, run_id: run }) => [
-    `${counted(count, 'run')} of ${subject} succeeded with a doubtful result of ${operator}`,
+    `${counted(count, 'run')} of ${subject} succeeded with a suspicious result of ${operator}`,
     `status ${run}`,
   ],
   failed_items: ({ subject, count, operator_id: operator, run_id: run }) => [

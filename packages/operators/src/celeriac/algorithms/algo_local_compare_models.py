@@ -10,6 +10,7 @@ from ..context import Context
 from ..errors import InvalidInput
 from ..execution.scratch import scratch_of
 from ..preparing.labelled_rows import with_label
+from ..validation.fold_review import review_folds
 from ..validation.important_columns import ImportantColumns, shuffle_columns
 from ..validation.measures import chosen_metric
 from ..validation.ranking import BASELINE, rank
@@ -28,7 +29,8 @@ def run(ctx: Context) -> None:
     metric, entries = _rank_trials(ctx, trials, task)
     winner = next(entry["algorithm"] for entry in entries if entry["standing"] == "best")
     best, steps = trials[winner], total_steps(ctx, len(trials))
-    metrics = {f"cv_{name}": best.summary()[name] for name in (metric, f"{metric}_std")} | best.judge(ctx, "cv_")
+    metrics = {f"cv_{name}": best.summary()[name] for name in (metric, f"{metric}_std")}
+    metrics |= review_folds(ctx, trainers[winner], best, "cv_")
     print(f"best {metric} = {metrics[f'cv_{metric}']:.6f} with {winner}")
     important = _find_important_columns(ctx, trainers[winner], folds[-1])
     model = final_model(ctx, trainers[winner], best, steps)
@@ -37,6 +39,11 @@ def run(ctx: Context) -> None:
     uri = ctx.write_model(0, model.estimator, facts)
     ctx.compat(facts.get("compat") or [])
     ranking = {"metric": metric, "folds": len(folds), "entries": entries, "important_columns": important}
+    if ctx.has_warned("copied_rows"):
+        # The order rewards memorising. Clients that do not know `withheld` must not name a clear winner either.
+        for entry in (each for each in entries if each["standing"] == "worse" and each["algorithm"] != BASELINE):
+            entry["standing"] = "within_noise"
+        ranking["withheld"] = True
     ctx.value("best_algorithm", winner)
     ctx.value("ranking", ranking)
     ctx.write_report(1, metrics, _draw_charts(ranking), model=uri, positive=facts.get("positive"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ..context import Context
+from ..validation.fold_review import review_folds
 from ..validation.trainer import Trainer
 from ..validation.trials import Outcome, run_trials, total_steps
 
@@ -17,7 +18,7 @@ def run(ctx: Context) -> None:
         else:
             print(f"{name} is not defined on every fold; fewer folds may help")
     facts = {"algorithm": trainer.name, "evaluated": ctx.table(0).uri, "positive": trial.outcomes[0].positive}
-    ctx.write_report(0, summary | trial.judge(ctx), [trial.chart()], **facts)
+    ctx.write_report(0, summary | review_folds(ctx, trainer, trial), [trial.chart()], **facts)
     steps = total_steps(ctx, 1)
     ctx.progress(steps, steps, "measured")
 

@@ -11,6 +11,7 @@ import pyarrow as pa
 
 from ..context import Context
 from ..context.optional_checks import skip_on_error
+from ..context.review import ScoredRows
 from ..errors import InvalidInput, InvalidParams
 from ..evaluation.baseline import compare_binary, judge
 from ..evaluation.binary_metrics import evaluate, measure
@@ -59,6 +60,8 @@ def run(ctx: Context) -> None:
         "model": source.sidecar.get("model"),
         **threshold_fact(source.sidecar),
     }
+    answers = scored.predicted if scored.score is None else scored.score
+    ctx.review.scored = ScoredRows(lambda: np.abs(scored.truth - 1.0 * answers), partial(measure_group, scored))
     ctx.write_report(0, metrics, shown, **facts)
 
 

@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from ..context import Context
 from ..context.optional_checks import skip_on_error
+from ..context.review import ScoredRows
 from ..errors import InvalidInput
 from ..evaluation.baseline import compare_classes, judge
 from ..evaluation.group_metrics import group_table
@@ -33,6 +34,11 @@ class Scored(NamedTuple):
     def cells(self) -> np.ndarray:
         return confusion(self.truth, self.predicted, self.weights, len(self.names))
 
+    def compute_losses(self) -> np.ndarray:
+        if self.probabilities is None:
+            return 1.0 * (self.truth != self.predicted)
+        return 1 - self.probabilities[np.arange(len(self.truth)), self.truth]
+
 
 def run(ctx: Context) -> None:
     source = ctx.table(0)
@@ -54,6 +60,7 @@ def run(ctx: Context) -> None:
         if metrics[name] is not None:
             print(f"{name} = {metrics[name]:.6f}")
     model = source.sidecar.get("model")
+    ctx.review.scored = ScoredRows(scored.compute_losses, partial(measure_group, scored))
     ctx.write_report(0, metrics, shown, rows=table.num_rows, evaluated=source.uri, model=model)
 
 

@@ -10,6 +10,7 @@ from ..artifacts import reports
 from ..artifacts.models import ModelArtifact
 from ..context import Context
 from ..execution.scratch import scratch_of
+from ..validation.fold_review import review_folds
 from ..validation.measures import chosen_metric, merit
 from ..validation.search_space import candidates
 from ..validation.trainer import Trainer
@@ -32,7 +33,7 @@ def run(ctx: Context) -> None:
     steps = total_steps(ctx, len(trials))
     model = final_model(ctx, trainer, best, steps)
     metrics = {f"cv_{name}": summary[name] for name in (metric, f"{metric}_std")}
-    metrics |= {"trials": len(trials), "failed_trials": failed} | best.judge(ctx, "cv_")
+    metrics |= {"trials": len(trials), "failed_trials": failed} | review_folds(ctx, trainer, best, "cv_")
     facts = {key: value for key, value in model.sidecar.items() if key not in ("files", "bytes")}
     uri = ctx.write_model(0, model.estimator, facts | {"metrics": facts.get("metrics", {}) | metrics})
     ctx.compat(facts.get("compat") or [])

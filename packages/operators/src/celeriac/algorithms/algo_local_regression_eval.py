@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from ..context import Context
 from ..context.optional_checks import skip_on_error
+from ..context.review import ScoredRows
 from ..errors import InvalidInput
 from ..evaluation.baseline import compare_regression, judge, measure_mean
 from ..evaluation.group_metrics import group_table
@@ -35,8 +36,9 @@ def run(ctx: Context) -> None:
     with skip_on_error("the baseline"):
         metrics |= judge(ctx, compare_regression(metrics | measure_mean(truth, weights)), table.num_rows)
     shown = charts(truth, predicted, ctx.params["bins"])
+    of_group = partial(measure_group, truth, predicted, weights)
+    ctx.review.scored = ScoredRows(lambda: np.abs(truth - predicted), of_group)
     if ctx.params["group_by"] is not None:
-        of_group = partial(measure_group, truth, predicted, weights)
         shown.append(group_table(table, ctx.params["group_by"], GROUP_MEASURES, of_group))
     for name in ("r2", "mae", "rmse", "median_ae"):
         if metrics[name] is not None:

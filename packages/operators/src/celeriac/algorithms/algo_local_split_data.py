@@ -12,6 +12,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ..artifacts.copies import ComparedRows
 from ..artifacts.lineage import rows_of
 from ..artifacts.tables import TableArtifact
 from ..context import Context
@@ -47,6 +48,7 @@ def split_facts(ctx: Context) -> dict[str, Any]:
     if params["split_type"] != RATIO or not params["shuffle"] or params.get("time_col") is not None:
         return facts
     draw = {"seed": params["seed"], "by": params["stratify"], "group": params.get("group_col")}
+    draw |= {"keeps_copies": True} if params.get("keep_copies") else {}
     return facts | {"lineage": {"draw": {"of": rows_of(ctx.table(0).sidecar)["within"][0], **draw}}}
 
 
@@ -72,6 +74,12 @@ def by_ratio(ctx: Context, table: pa.Table) -> np.ndarray:
     random = np.random.default_rng(ctx.params["seed"])
     if (group := ctx.params.get("group_col")) is not None:
         return whole_groups(table, group, share, random if ctx.params["shuffle"] else None, ctx.params["stratify"])
+    whole = [(ctx.table(0), slice(None))]
+    if ctx.params.get("keep_copies") and (keys := ComparedRows(whole, None, None).find_copies()) is not None:
+        stratify = ctx.params["stratify"]
+        columns = {"copies": keys} | ({"strata": ctx.table(0).read([stratify]).column(0)} if stratify else {})
+        order = random if ctx.params["shuffle"] else None
+        return whole_groups(pa.table(columns), "copies", share, order, stratify and "strata")
     first = np.zeros(rows, dtype=bool)
     if not ctx.params["shuffle"]:
         first[: round(share * rows)] = True

@@ -38,9 +38,9 @@ class HashedTable:
 
     def hash_column(self, name: str) -> np.ndarray:
         if self._whole is None:
-            return _hash_cells(self.table.read([name]).column(0))
+            return hash_cells(self.table.read([name]).column(0))
         if name not in self._hashes:
-            self._hashes[name] = _hash_cells(self._whole.column(name))
+            self._hashes[name] = hash_cells(self._whole.column(name))
         return self._hashes[name]
 
     def hash_rows(self, names: Iterable[str]) -> np.ndarray:
@@ -107,7 +107,7 @@ def _pair(after: np.ndarray, before: np.ndarray) -> np.ndarray | None:
     return pc.index_in(after, value_set=pa.array(before)).fill_null(-1).to_numpy()
 
 
-def _hash_cells(column: pa.ChunkedArray) -> np.ndarray:
+def hash_cells(column: pa.ChunkedArray) -> np.ndarray:
     from pandas.util import hash_array
 
     column = decoded(column)

@@ -30,6 +30,7 @@ class Draw(TypedDict):
     seed: int
     by: str | None  # The column that it is stratified by.
     group: str | None
+    keeps_copies: NotRequired[bool]
 
 
 class Rows(TypedDict):

@@ -16,6 +16,7 @@ from ..tabular.columns import label_text, normalised
 from ..transforms import Transform
 from .output_masking import mask_report
 from .provenance import ProvenanceContext
+from .review import LEAKS
 
 
 class OutputContext(ProvenanceContext):
@@ -76,9 +77,7 @@ class OutputContext(ProvenanceContext):
 
     def write_model(self, port: int, estimator: Any, facts: dict[str, Any]) -> str:
         """Writes a fitted estimator and returns its URI. `facts`: see `artifacts.models.write_model`."""
-        facts = facts | self._record_fit(is_model=True)
-        if "warnings" in self._result:
-            facts |= mask_report(self, {"warnings": self._result["warnings"]})
+        facts = facts | self._record_fit(is_model=True) | self._describe_checks()
         sidecar = models.write_model(self._place(port, "Model"), estimator, facts | self._created_by())
         self._result["metrics"].update(sidecar.get("metrics") or {})
         return self._written(port, "Model")
@@ -86,9 +85,16 @@ class OutputContext(ProvenanceContext):
     def write_model_by(self, port: int, write: Callable[[str, dict[str, Any]], None], learning: dict[str, Any]) -> str:
         """Lets `write(place, facts)` store a model. `learning` overrides fields of its entry in the lineage."""
         earlier, self.learning = (self.learning, self._fitted), learning
-        write(self._place(port, "Model"), self._record_fit(is_model=True) | self._created_by())
+        write(
+            self._place(port, "Model"), self._record_fit(is_model=True) | self._describe_checks() | self._created_by()
+        )
         self.learning, self._fitted = earlier  # The operator's tables have learnt nothing from this fit.
         return self._written(port, "Model")
+
+    def _describe_checks(self) -> dict[str, Any]:
+        """A model keeps its warnings for the deployment, and the state of its search for leaks for the evaluation."""
+        facts = {"leak_check": self.review.checks[LEAKS]} if LEAKS in self.review.checks else {}
+        return facts | (mask_report(self, {"warnings": self._result["warnings"]}) if "warnings" in self._result else {})
 
     def copy_model(self, port: int, model: ModelArtifact, facts: dict[str, Any]) -> str:
         """Writes a copy of a model with further facts in its sidecar, and returns its URI."""
@@ -120,8 +126,7 @@ class OutputContext(ProvenanceContext):
         self._warn_of_leakage()
         if "warnings" in self._result:
             facts["warnings"] = self._result["warnings"]
-        if "baseline_label" in self._values.by_name:
-            facts["baseline_label"] = self._values.by_name["baseline_label"]
+        facts |= {name: value for name, value in self._values.by_name.items() if name in ("baseline_label", "checked")}
         facts = mask_report(self, strict_json.plain({"metrics": metrics, "charts": charts, **facts}))
         masked = facts.pop("metrics"), facts.pop("charts")
         reports.write_report(self._place(port, "Report"), *masked, facts | self._created_by())

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any, cast
 
 from ..artifacts import lineage, tables
 from ..artifacts.inherited_notes import inherit_marks, inherit_notes
-from . import leakage
+from ..errors import ArtifactNotFound
+from . import leakage, review
 from .inputs import InputContext
+from .optional_checks import skip_on_error
+
+EVALUATIONS = re.compile(r"algo_(local|dc)_(model|model_2c|model_mc|regression)_eval")
 
 
 class ProvenanceContext(InputContext):
@@ -56,13 +61,47 @@ class ProvenanceContext(InputContext):
             return
         for table in self._input_sidecars("Table")[:1]:
             steps, label = self._steps("Table", "Model"), self.params["y_col"]
-            findings = list(leakage.find_in_evaluation(lineage.rows_of(table), steps, label))
-            if not findings and "model" in table and self.ports("inputs")[0]["type"] == "Table":
-                from .seen_rows import find_seen_rows
-
-                findings += find_seen_rows(self.table(0), table["model"], self.run_id)
-            for code, message in findings:
+            for code, message in leakage.find_in_evaluation(lineage.rows_of(table), steps, label):
                 self.warn(code, message)
+                self.review.settle(review.CHECKED, review.OVERLAP)
+                self.review.settle(review.PRECEDED, review.COPIES, review.TIME)
+            is_evaluation = EVALUATIONS.fullmatch(self.algo_name) is not None
+            if not self.skips_verdicts and (is_evaluation or "model" in table):
+                if self.ports("inputs")[0]["type"] == "Table":
+                    self._compare_with_training()
+                if is_evaluation:
+                    self.conclude_review()
+
+    @skip_on_error("the comparison with the training rows")
+    def _compare_with_training(self) -> None:
+        from .seen_rows import find_model, judge_seen_rows
+
+        scored, reason = self.table(0), "no known model"
+        try:
+            if model := find_model(scored, self.params.get("pre_col") or scored.sidecar.get("prediction_column")):
+                facts = model.sidecar
+                unknown = "imported model" if "imported" in facts else "not recorded in training"
+                is_spark = "_dc_" in facts.get("algorithm", "")
+                self.review.settle(facts.get("leak_check", "on Spark" if is_spark else unknown), review.LEAKS)
+                if any(each["code"] == "leaking_feature" for each in facts.get("warnings", [])):
+                    self.review.perfect_score = None
+                if review.OVERLAP not in self.review.checks:
+                    judge_seen_rows(self, scored, model)
+        except ArtifactNotFound:
+            reason = "the training rows were deleted"
+        self.review.settle(reason, review.LEAKS, review.OVERLAP, review.COPIES, review.TIME)
+
+    def conclude_review(self) -> None:
+        """Warns of a perfect score that nothing else explains, and says what was checked."""
+        causes = ("leaking_feature", "leakage", "evaluated_on_training_rows", "copied_rows", "split_ignores_time")
+        if self.review.perfect_score and not any(map(self.has_warned, causes)):
+            self.warn(
+                "nearly_perfect",
+                f"{self.review.perfect_score}, which is rare on real data. Check that the label is not computed from "
+                "the features, and that all of them are known at prediction time.",
+            )
+        print(line := self.review.describe())
+        self.value("checked", line)
 
     def _created_by(self) -> dict[str, Any]:
         names = ("run_id", "operator_id", "attempt", "algo_name")

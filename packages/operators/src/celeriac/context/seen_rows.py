@@ -1,88 +1,145 @@
-"""Recognises the training rows of an earlier run's model by value. Lineage cannot, once the table has changed."""
+"""Compares the evaluated rows with the model's training rows by value, whatever code made the split or the model."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Mapping
 from typing import Any
 
 import numpy as np
-import pyarrow as pa
-import pyarrow.compute as pc
 
-from ..artifacts.ancestry import load_ancestor
+from ..artifacts.ancestry import trace_ancestors
 from ..artifacts.changes import HashedTable
-from ..artifacts.lineage import rows_of
+from ..artifacts.copies import Array, ComparedRows, Part, find_unprepared, list_comparable
+from ..artifacts.lineage import rows_of, steps_of
 from ..artifacts.model_signature import signature
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..artifacts.transforms import read_transform
-from ..errors import ArtifactNotFound
-from .leakage import Finding
+from ..storage import commit
+from .attempt import AttemptContext
+from .review import CHECKED, COPIES, OVERLAP, PRECEDED, TIME, TOO_LARGE, ScoredRows
+from .time_order import judge_time_order
 
-MOST_CELLS = 50_000_000
+# Fewer copies cannot move a score by much, and fewer unseen rows cannot show whether they did.
+LEAST_COPIED, FEWEST_UNSEEN = 0.05, 30
+# A small gain counts only if the errors of the rows confirm it.
+LEAST_GAIN, LARGE_GAIN, LEAST_ERROR_SHARE = 0.005, 0.05, 0.08
+SMALL_CELLS = 2_000_000
+SCORE_NAMES = {"r2": "R²", "auc": "AUC", "accuracy": "accuracy", "recall": "recall"}
+KEEP_COPIES = "set keep_copies: true on {} (train: --keep-copies), or deduplicate first."
 
 
-def find_seen_rows(scored: TableArtifact, model_uri: str, run_id: str) -> Iterator[Finding]:
-    try:
-        model = ModelArtifact(model_uri)
-        if model.sidecar.get("created_by", {}).get("run_id") == run_id or not model.sidecar.get("fitted_on"):
+def find_model(scored: TableArtifact, column: str | None) -> ModelArtifact | None:
+    """The model behind the predictions, also if other operators came between, or the user's code applied it."""
+    for table in (each.table for each in trace_ancestors(scored, [column] if column else [])):
+        if column not in (None, *table.schema.names):
+            continue
+        if table.sidecar.get("model") and column in (None, table.sidecar.get("prediction_column")):
+            return ModelArtifact(table.sidecar["model"])
+        wired = [each["uri"] for each in commit.stored_inputs(table.uri) if each.get("type") == "Model"]
+        if len(wired) == 1 and "model" not in table.sidecar:
+            return ModelArtifact(wired[0])
+    return None
+
+
+def judge_seen_rows(ctx: AttemptContext, scored: TableArtifact, model: ModelArtifact) -> None:
+    """Gives at most one warning, and records what was checked. Raises ArtifactNotFound."""
+    review, facts, label = ctx.review, model.sidecar, ctx.params["y_col"]
+    is_earlier = facts.get("created_by", {}).get("run_id") != ctx.run_id
+    # The rows of an imported model are only a sample that came with it.
+    is_imported = "imported" in facts and not any(step.get("is_own_code") for step in steps_of(facts))
+    if is_imported or "_dc_" in ctx.algo_name + facts.get("algorithm", "") or not facts.get("fitted_on"):
+        review.settle("imported model" if "imported" in facts else "on Spark", OVERLAP, COPIES, TIME)
+        if not (is_earlier and facts.get("fitted_on")):
             return
-        trained, draw = TableArtifact(model.sidecar["fitted_on"]), rows_of(scored.sidecar).get("draw")
-        if draw is not None and draw == rows_of(trained.sidecar).get("draw"):
-            return
-        count = _count_seen(model, trained, scored)
-    except ArtifactNotFound:
-        return  # Retention has deleted the training rows.
-    if count:
-        was, are = ("may have been", "may be") if "imported" in model.sidecar else ("was", "are")
-        yield (
+    trained = TableArtifact(facts["fitted_on"])
+    is_large = trained.rows * len(trained.schema) > SMALL_CELLS
+    shared_steps = len({*trained.transforms} & {*scored.transforms}) if is_large else 0
+    old, new = (find_unprepared(each, label, shared_steps) for each in (trained, TableArtifact(scored.uri)))
+    chain = [read_transform(uri) for uri in facts.get("transforms") or [] if uri not in old[0].transforms]
+    inputs = [spec["name"] for spec in signature(model, chain)["inputs"]]
+    rows = ComparedRows([old, new], inputs, label)
+    if not set(list_comparable(old[0], new[0])) - {label}:
+        review.settle("the rows share no features", OVERLAP, COPIES)
+    elif not rows.may_repeat():
+        pass
+    elif rows.is_too_large:
+        review.settle(TOO_LARGE, OVERLAP, COPIES)
+    elif not _is_one_draw(trained, scored) and (count := _count_seen(old, new, {*inputs, *model.features}, label)):
+        was, are = ("may have been", "may be") if "imported" in facts and is_earlier else ("was", "are")
+        when = " in an earlier run" if is_earlier else ""
+        fix = "Split by time, so that only newer rows are held out." if when else "Give each row to one part only."
+        ctx.warn(
             "evaluated_on_training_rows",
-            f"{count} of the {scored.rows} rows that are evaluated here equal rows that the model {was} trained on in "
-            f"an earlier run, so its metrics {are} too optimistic. Split by time, so that only newer rows "
-            "are held out.",
+            f"{count} of the {scored.rows} rows that are evaluated here equal rows that the model {was} trained on"
+            f"{when}, so its metrics {are} too optimistic. {fix}",
         )
+    elif review.scored and COPIES not in review.checks and (keys := rows.find_copies(LEAST_COPIED / 2)) is not None:
+        known, asked = keys[: trained.rows], keys[trained.rows :]
+        if len(asked) > scored.rows:  # Rows without a label are not evaluated.
+            asked = asked[TableArtifact(scored.uri).read([label]).column(0).is_valid().to_numpy()]
+        _judge_copies(ctx, review.scored, asked, ~np.isin(asked, known))
+    review.settle(CHECKED, OVERLAP, COPIES)
+    if ctx.has_warned("evaluated_on_training_rows") or ctx.has_warned("copied_rows"):
+        review.settle(PRECEDED, TIME)
+    elif "group_column" in trained.sidecar:
+        review.settle("split by group", TIME)
+    elif TIME not in review.checks:
+        judge_time_order(ctx, old[0], new[0])
 
 
-def _find_unprepared(table: TableArtifact) -> tuple[TableArtifact, Any]:
-    """The table that has these rows as they were before transforms and predictions, and an index of them in it."""
-    rows: Any = slice(None)
-    while sources := load_ancestor(table).sources:
-        source = sources[0]
-        is_transform = len(table.transforms) > len(source.transforms)
-        if source.rows != table.rows or not (is_transform or isinstance(rows, slice)):
-            # A split or filter is crossed by value, and only if a transform came before it.
-            if not source.transforms or not (names := sorted(_list_comparable(table, source))):
-                break
-            own, theirs = (HashedTable(each).hash_rows(names) for each in (table, source))
-            places = pc.index_in(own[rows], value_set=pa.array(theirs))
-            if places.null_count:
-                break
-            rows = places.to_numpy()
-        table = source
-    return table, rows
+def _is_one_draw(trained: TableArtifact, held: TableArtifact) -> bool:
+    draw = rows_of(held.sidecar).get("draw")
+    return draw is not None and draw == rows_of(trained.sidecar).get("draw")
 
 
-def _list_comparable(a: TableArtifact, b: TableArtifact) -> set[str]:
-    """The plain columns of both tables. Empty if a table has no rows, or too many to compare."""
-    ours, theirs = ({field.name for field in each.schema if not pa.types.is_nested(field.type)} for each in (a, b))
-    shared = ours & theirs
-    return shared if a.rows and b.rows and (a.rows + b.rows) * len(shared) <= MOST_CELLS else set()
-
-
-def _count_seen(model: ModelArtifact, trained: TableArtifact, held: TableArtifact) -> int:
-    """0 unless clearly more rows match than chance explains."""
-    (old, old_rows), (new, new_rows) = _find_unprepared(trained), _find_unprepared(held)
-    shared = _list_comparable(old, new)
-    chain = [read_transform(uri) for uri in model.sidecar.get("transforms") or []]
-    inputs = shared & {*model.features, *(spec["name"] for spec in signature(model, chain)["inputs"])}
-    before, now = HashedTable(old), HashedTable(new)
+def _count_seen(old: Part, new: Part, inputs: set[str], label: str) -> int:
+    """0 unless clearly more rows match than the repeats among the training rows explain."""
+    shared, before, now = set(list_comparable(old[0], new[0])), HashedTable(old[0]), HashedTable(new[0])
     # All columns tell rows apart best, but one of them may change with every export, as a load time does.
-    for names in (shared, inputs | (shared & {model.sidecar.get("target")})) if inputs else ():
-        known, repeats = np.unique(before.hash_rows(sorted(names))[old_rows], return_counts=True)
-        count = int(np.isin(now.hash_rows(sorted(names))[new_rows], known).sum())
+    for names in (shared, shared & {*inputs, label}) if shared & inputs else (shared,):
+        known, repeats = np.unique(before.hash_rows(sorted(names))[old[1]], return_counts=True)
+        is_seen = np.isin(now.hash_rows(sorted(names))[new[1]], known)
         # A new row has a twin among the training rows about as often as those have one among themselves.
-        expected = held.rows * (1 + repeats[repeats > 1].sum()) / trained.rows
-        if count > max(1.5 * expected + 4 * math.sqrt(expected), held.rows / 100):
-            return count
+        expected = len(is_seen) * (1 + repeats[repeats > 1].sum()) / repeats.sum()
+        if is_seen.sum() > max(1.5 * expected + 4 * math.sqrt(expected), len(is_seen) / 100):
+            return int(is_seen.sum())
     return 0
+
+
+def _judge_copies(ctx: AttemptContext, scored: ScoredRows, keys: Array, is_unseen: Array) -> None:
+    from scipy.stats import mannwhitneyu
+
+    count = int(is_unseen.sum())
+    if count > (1 - LEAST_COPIED) * len(keys):
+        return
+    whole, unseen = scored.measure(np.ones(len(keys), bool)), scored.measure(is_unseen) if count else {}
+    ctx.metric("unseen_rows", count)
+    gain = compare_unseen(ctx, whole, unseen)
+    lead = next((whole[name] - unseen[name] for name in SCORE_NAMES if unseen.get(name) is not None), 0)
+    # The copies of one row are one piece of evidence.
+    first, losses = np.unique(keys, return_index=True)[1], scored.compute_losses()
+    new, old = losses[first[is_unseen[first]]], losses[first[~is_unseen[first]]]
+    if len(new) < min(FEWEST_UNSEEN, len(old)):
+        effect = "The rest are too few to tell how new rows score" + (f" ({gain})" if gain else "")
+    elif gain and (lead >= LARGE_GAIN or mannwhitneyu(new, old, alternative="greater").pvalue < 0.05):
+        effect = f"The other {count} rows get {gain}"
+    else:
+        return
+    ctx.warn(
+        "copied_rows",
+        f"{len(keys) - count} of the {len(keys)} held-out rows are copies of training rows. {effect}. "
+        f"To keep copies together, {KEEP_COPIES.format('the split')}",
+    )
+
+
+def compare_unseen(ctx: AttemptContext, whole: Mapping[str, Any], unseen: Mapping[str, Any]) -> str | None:
+    """Records the scores of unseen rows, and names the first one that the copies have clearly raised."""
+    names = [name for name in SCORE_NAMES if whole.get(name) is not None and unseen.get(name) is not None]
+    for name in names:
+        ctx.metric(f"unseen_{name}", unseen[name])
+    for name in names:
+        if whole[name] - unseen[name] >= max(LEAST_GAIN, LEAST_ERROR_SHARE * (1 - whole[name])):
+            return f"{SCORE_NAMES[name]} {unseen[name]:.3f}, not {whole[name]:.3f}"
+    return None

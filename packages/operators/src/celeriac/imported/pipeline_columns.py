@@ -95,7 +95,7 @@ def _encoded(estimator: Any, names: list[str]) -> Iterator[Column]:
                 yield from _encoded(branch, chosen)
         elif is_vectorizer(step):
             yield from (Column(name, "string") for name in names)
-        elif len(getattr(step, "categories_", ())) == len(names):
+        elif names and len(getattr(step, "categories_", ())) == len(names):
             yield from map(column_of, names, step.categories_)
         if type(step).__name__ != "SimpleImputer":
             return

@@ -54,6 +54,13 @@ def locate_unencoded(
     return [*places, (best, names)]
 
 
+def list_raw_inputs(table: TableArtifact, raw: TableArtifact, names: Iterable[str]) -> list[str]:
+    """The columns of `raw` that the transforms since then have made the named ones of."""
+    for transform in map(read_transform, reversed(table.transforms[len(raw.transforms) :])):
+        names = _list_inputs(transform, names)
+    return list(names)
+
+
 def name_sources(table: TableArtifact, names: list[str]) -> list[str]:
     """Replaces a part of a date, or a word of a text, with the column that the user has chosen."""
     for transform in map(read_transform, reversed(table.transforms)):

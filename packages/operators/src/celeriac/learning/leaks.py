@@ -1,4 +1,4 @@
-"""Finds the columns from which a small tree alone predicts the label almost perfectly."""
+"""Finds the columns from which a small tree alone predicts the label almost perfectly, and pairs that give it away."""
 
 from __future__ import annotations
 
@@ -24,18 +24,44 @@ SAMPLE_ROWS, SAMPLE_OTHERS = 5_000, 250
 LEAVES, LEAF_ROWS = 32, 5
 MOST_SUSPECTS = 200
 HEAD_ROWS = 65_536
+# Two honest columns can come close to the label, so a pair must meet it almost exactly.
+PAIR_R2, PAIR_SHARE, MOST_PAIRED = 0.9999, 0.99, 200
 
 
-def find_leaks(table: TableArtifact, names: Sequence[str], target: str, *, is_regression: bool) -> list[str]:
+def find_leaks(table: TableArtifact, names: Sequence[str], target: str, *, is_regression: bool) -> list[str] | None:
+    """None if there are too few rows to judge by."""
     is_regression = is_regression and is_numeric(table.schema.field(target).type)
     if table.rows > 2 * HEAD_ROWS and names:
         names = _screen_head(table, names, target, is_regression)
-    if table.rows < FEWEST_ROWS or not names:
+    if not names:
         return []
     if (sample := _draw_sample(table.read([target]).column(0), is_regression)) is None:
-        return []
+        return None
     suspects = (each for group in column_groups(table, names) for each in sample.find_suspects(group))
     return [name for name, column in islice(suspects, MOST_SUSPECTS) if sample.is_predicted_by(column)]
+
+
+def find_leaking_pair(table: TableArtifact, names: Sequence[str], target: str, *, is_regression: bool) -> list[str]:
+    """Two columns whose weighted sum, product or ratio is the label or decides its class. Empty if there are none."""
+    names = [name for name in names if is_numeric(table.schema.field(name).type)][:MOST_PAIRED]
+    if len(names) < 2 or table.rows < FEWEST_ROWS:
+        return []
+    head = next(table.batches([*names, target], HEAD_ROWS))
+    sample = _draw_sample(head.column(target), is_regression and is_numeric(head.column(target).type))
+    return [names[index] for index in sample.find_pair(head.select(names))] if sample else []
+
+
+def _fit_best_pair(x: Array, y: Array) -> tuple[list[int], float, Array]:
+    """The two columns with the best linear fit, its R² and its answers. Missing cells count as the mean."""
+    is_known = np.isfinite(x)
+    x = np.where(is_known, x - np.where(is_known, x, 0).sum(axis=0) / np.maximum(is_known.sum(axis=0), 1), 0)
+    x, y = np.nan_to_num(x / x.std(axis=0)), (y - y.mean()) / y.std()
+    between, own = x.T @ x / len(y), x.T @ y / len(y)
+    weights = np.where(between**2 < 1 - 1e-9, (own[:, None] - between * own) / (1 - between**2), 0)
+    fits = np.nan_to_num(weights * own[:, None] + weights.T * own)
+    np.fill_diagonal(fits, 0)
+    a, b = sorted(map(int, np.unravel_index(fits.argmax(), fits.shape)))
+    return [a, b], float(fits[a, b]), weights[a, b] * x[:, a] + weights[b, a] * x[:, b]
 
 
 def _screen_head(table: TableArtifact, names: Sequence[str], target: str, is_regression: bool) -> Sequence[str]:
@@ -87,9 +113,19 @@ class _Sample:
             if any(self._score(y[order], np.roll(y[order], 1)) >= 0.5 for y in self._targets):
                 yield name, column
 
-    def is_predicted_by(self, column: pa.ChunkedArray) -> bool:
+    @np.errstate(all="ignore")
+    def find_pair(self, table: pa.Table) -> list[int]:
+        x, y = np.column_stack([numbers(each.take(self._rows)) for each in table.columns]), self._targets[-1]
+        pair, fit, answers = _fit_best_pair(x, y)
+        if not self._is_regression:
+            return pair if fit >= 0.5 and self.is_predicted_by(pa.chunked_array([answers]), PAIR_SHARE) else []
+        if fit < PAIR_R2 and np.count_nonzero(y > 0) >= FEWEST_ROWS:
+            pair, fit, _ = _fit_best_pair(np.log(x[y > 0]), np.log(y[y > 0]))
+        return pair if fit >= PAIR_R2 else []
+
+    def is_predicted_by(self, column: pa.ChunkedArray, share: float = LEAK_SHARE) -> bool:
         x, is_category = _rank(column), is_text(column.type)
-        return any(self._score(y, self._predict(x, y, is_category)) >= LEAK_SHARE for y in self._targets)
+        return any(self._score(y, self._predict(x, y, is_category)) >= share for y in self._targets)
 
     def _predict(self, x: Array, y: Array, is_category: bool) -> Array:
         """Predicts each half of the rows by a tree that was fitted on the other."""

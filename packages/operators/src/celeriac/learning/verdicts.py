@@ -11,50 +11,62 @@ import pyarrow as pa
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..context.optional_checks import skip_on_error
+from ..context.review import CHECKED, FAILED, LEAKS, SAMPLED
 from ..data.files.doubts import show
 from ..errors import ArtifactNotFound
 from ..evaluation.baseline import warn_of_many_classes
 from ..tabular.columns import decoded, is_text
 from .column_origins import count_missing, find_label_sources, locate_unencoded, name_sources
-from .leaks import find_leaks
+from .leaks import SAMPLE_ROWS, find_leaking_pair, find_leaks
 
 SHOWN = 5
 MOST_COLUMNS = 50
 BY_CHANCE = 0.01
 
+Places = list[tuple[TableArtifact, list[str]]]
+
 
 @skip_on_error("the search for leaks")
-def judge_training(ctx: Context, features: Sequence[str], *, is_regression: bool) -> None:
-    """Checks the label and the features of the table at input 0."""
+def judge_training(
+    ctx: Context, features: Sequence[str], *, is_regression: bool, labelled: tuple[TableArtifact, str] | None = None
+) -> None:
+    """Checks the label and the features of a table. `labelled` defaults to input 0 and y_col."""
     if ctx.skips_verdicts:
         return
-    table, target = ctx.table(0), ctx.params["y_col"]
+    ctx.review.checks[LEAKS] = FAILED
+    table, target = labelled or (ctx.table(0), ctx.params["y_col"])
     names = [name for name in dict.fromkeys(features) if name != target]
     try:
         sources, places = find_label_sources(table, names, target), locate_unencoded(table, names, target)
-        _judge_places(ctx, places, sources, is_regression)
+        _judge_places(ctx, table, target, places, sources, is_regression)
     except ArtifactNotFound:  # Retention has deleted a table of an earlier run.
         with suppress(ArtifactNotFound):
-            _judge_places(ctx, [(table, names)], [], is_regression)
+            _judge_places(ctx, table, target, [(table, names)], [], is_regression)
 
 
 def _judge_places(
-    ctx: Context, places: list[tuple[TableArtifact, list[str]]], sources: list[str], is_regression: bool
+    ctx: Context, given: TableArtifact, target: str, places: Places, sources: list[str], is_regression: bool
 ) -> None:
-    target = ctx.params["y_col"]
-    for table in (ctx.table(0), places[-1][0]):
+    for table in (given, places[-1][0]):
         if is_text(table.schema.field(target).type):
-            warn_of_similar_labels(ctx, count_labels(table.read([target]).column(0)))
+            warn_of_similar_labels(ctx, count_labels(table.read([target]).column(0)), target)
             break
     alone: list[str] = []
+    state = SAMPLED if given.rows > SAMPLE_ROWS else CHECKED
     for table, names in places:
-        if found := find_leaks(table, names, target, is_regression=is_regression):
+        if (found := find_leaks(table, names, target, is_regression=is_regression)) is None:
+            state = "too few rows"
+        elif found:
             alone += [name for name in name_sources(table, found) if name not in (*sources, *alone)]
     findings = [f"The label {show(target)} was computed from {_list(sources)}."] if sources else []
     if alone:
         verb = "alone predicts" if len(alone) == 1 else "each predict"
         findings.append(f"{_list(alone)} {verb} {show(target)} almost perfectly.")
-    if columns := [*sources, *alone]:
+    columns = [*sources, *alone]
+    if not columns and (columns := find_leaking_pair(*places[-1], target, is_regression=is_regression)):
+        findings.append(f"{show(columns[0])} and {show(columns[1])} together give {show(target)} almost exactly.")
+    ctx.review.checks[LEAKS] = state
+    if columns:
         asked, them = ("Is this column", "it") if len(columns) == 1 else ("Are these columns", "them")
         advice = f"{asked} known at prediction time? If not, leave {them} out of the features."
         ctx.warn("leaking_feature", " ".join([*findings, advice]), columns=columns[:MOST_COLUMNS])
@@ -65,7 +77,7 @@ def count_labels(column: pa.ChunkedArray) -> dict[Any, int]:
 
 
 @skip_on_error("the search for similar labels")
-def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int]) -> None:
+def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int], target: str | None = None) -> None:
     """Single letters may differ by case on purpose, as they do in handwriting."""
     warn_of_many_classes(ctx, counts, ctx.params["y_col"])
     groups: dict[str, list[str]] = {}
@@ -76,7 +88,7 @@ def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int]) -> None:
     if similar := [" and ".join(group[:SHOWN]) for group in groups.values() if len(group) > 1]:
         ctx.warn(
             "similar_labels",
-            f"Column {show(ctx.params['y_col'])} has labels that differ only by case or padding: "
+            f"Column {show(target or ctx.params['y_col'])} has labels that differ only by case or padding: "
             f"{'; '.join(similar[:SHOWN])}. They count as separate classes. If they mean the same, spell them alike.",
         )
 

@@ -17,6 +17,7 @@ from ..artifacts.models import write_model_sidecar
 from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..context.output_masking import holds_secret
+from ..context.review import LEAKS
 from ..dataframes.frame_notes import drop_rows
 from ..drift.spaced_rows import SpacedRows
 from ..environments.placement import AnyProgram
@@ -27,6 +28,7 @@ from ..imported.objects.changed_features import Doubt, find_changed_feature
 from ..imported.objects.features import Offer
 from ..imported.objects.returned import Request, Returned, store_returned
 from ..imported.predictor import Predictor
+from ..learning.verdicts import judge_training
 from ..serving.declared_inputs import declare_inputs, merge_declared, observe_zones
 from ..serving.importing.sample_check import nullable_inputs
 from ..steps.models import DescribedModel
@@ -74,9 +76,14 @@ def write_model(
             doubts.append(Doubt(message=returned.warnings["poor_fit"]))
         if is_script and offer.port is not None:
             warn_of_lost_types(ctx, offer.port, offer.rows, model.features)
+        target = model.sidecar["target"]
+        if offer.port is not None and target in ctx.table(offer.port).schema.names and not model.is_clustering:
+            labelled = ctx.table(offer.port), target
+            judge_training(ctx, model.features, is_regression=not model.classes, labelled=labelled)
+        ctx.review.settle("no input has the features and the label", LEAKS)
         _store(ctx, port["index"], file, model, offer, source)
-    target = f', predicts "{model.sidecar["target"]}"' if model.sidecar["target"] else ""
-    print(f"{port['name']}: {model.sidecar['algorithm']}, takes {', '.join(model.features[:50])}{target}")
+    predicts = f', predicts "{target}"' if target else ""
+    print(f"{port['name']}: {model.sidecar['algorithm']}, takes {', '.join(model.features[:50])}{predicts}")
 
 
 def _declare(ctx: Context, model: ImportedModel, offer: Offer, given: DescribedModel) -> dict[str, Any]:

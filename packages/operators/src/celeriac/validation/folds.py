@@ -6,17 +6,26 @@ import numpy as np
 import pyarrow.compute as pc
 from sklearn.model_selection import GroupKFold, KFold, StratifiedGroupKFold, StratifiedKFold, TimeSeriesSplit
 
+from ..artifacts.copies import ComparedRows, find_unprepared, number_keys
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
+from ..learning.column_origins import list_raw_inputs
 from ..learning.training import MAX_CLASSES
 from ..preparing.held_out import time_ranks
 from ..tabular.columns import require
 
+Masks = list[tuple[np.ndarray, np.ndarray]]
 
-def fold_masks(ctx: Context, table: TableArtifact, *, has_classes: bool) -> list[tuple[np.ndarray, np.ndarray]]:
+
+def fold_masks(ctx: Context, table: TableArtifact, *, has_classes: bool) -> Masks:
     """For each fold, the masks of its training rows and of its held-out rows."""
     count, splitting, group = (ctx.params[name] for name in ("folds", "splitting", "group_col"))
+    if ctx.params.get("keep_copies"):
+        if not is_random(ctx):
+            raise ctx.invalid("keep_copies", "cannot be combined with folds by group or time")
+        if (keys := compare_rows(ctx, table).find_copies()) is not None:
+            return cut_by_copies(ctx, table, keys, has_classes)
     if ctx.params["time_col"] is not None:
         return _folds_by_time(ctx, table, ctx.params["time_col"])
     if splitting == "time" and group is not None:
@@ -37,7 +46,32 @@ def fold_masks(ctx: Context, table: TableArtifact, *, has_classes: bool) -> list
     return [(_mask(training, table.rows), _mask(held, table.rows)) for training, held in parts]
 
 
-def _folds_by_time(ctx: Context, table: TableArtifact, name: str) -> list[tuple[np.ndarray, np.ndarray]]:
+def is_random(ctx: Context) -> bool:
+    return ctx.params["splitting"] != "time" and ctx.params["time_col"] is None and ctx.params["group_col"] is None
+
+
+def compare_rows(ctx: Context, table: TableArtifact) -> ComparedRows:
+    """The rows that the folds are cut from, by the columns that the features are made of."""
+    given, label = ctx.table(0), ctx.params["y_col"]
+    raw = find_unprepared(table, label, len(table.transforms))
+    names = ctx.params["x_cols"] or [name for name in given.schema.names if name != ctx.params["weight_col"]]
+    return ComparedRows([raw], list_raw_inputs(given, raw[0], names), label)
+
+
+def cut_by_copies(ctx: Context, table: TableArtifact, keys: np.ndarray, has_classes: bool) -> Masks:
+    """GroupKFold deals groups of one size out in turn, so numbering them label by label gives each fold its share."""
+    count, groups = ctx.params["folds"], number_keys(keys)
+    if groups.max() < count - 1:
+        raise ctx.invalid("folds", f"must be at most the {groups.max() + 1} distinct rows of the table")
+    if has_classes and (strata := _strata(table, ctx.params["y_col"], count)) is not None:
+        order = np.argsort(strata, kind="stable")
+        groups[order] = number_keys(keys[order])
+    print(f"{count} folds of {table.rows} rows by GroupKFold, with copies kept together")
+    parts = GroupKFold(count).split(np.empty((table.rows, 0)), groups=groups)
+    return [(_mask(training, table.rows), _mask(held, table.rows)) for training, held in parts]
+
+
+def _folds_by_time(ctx: Context, table: TableArtifact, name: str) -> Masks:
     """Cuts between distinct times, so that no fold is trained on a moment that it holds out."""
     if ctx.params["group_col"] is not None:
         raise ctx.invalid("group_col", "cannot be combined with time_col")

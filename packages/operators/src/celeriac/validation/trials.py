@@ -18,11 +18,11 @@ from ..evaluation.baseline import Comparison, average_folds, judge
 from ..execution.scratch import Reference, scratch_of
 from ..preparing.labelled_rows import count_unlabelled, with_label
 from ..runtime.processors import usable_jobs
-from .folds import fold_masks
+from .folds import Masks, fold_masks
 from .measures import METRICS, measure_with_baseline, read_truth
 from .parallel import parallel_map
 from .trainer import Trainer
-from .upstream import not_refitted, prepared, preparing_steps, shared_lineage
+from .upstream import Step, not_refitted, prepared, preparing_steps, shared_lineage
 
 
 class Fold(NamedTuple):
@@ -108,13 +108,25 @@ def run_on_folds(
     return [Trial(candidate, [next(outcomes) for _ in folds]) for _, candidate in candidates], folds
 
 
-def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], None]) -> list[Fold]:
+def repeat_trial(ctx: Context, trainer: Trainer, trial: Trial, masks: Masks) -> Trial:
+    """The same trial on other folds."""
+    folds, jobs = _cut_folds(ctx, masks, lambda _: None), usable_jobs(ctx.params["n_jobs"])
+    outcomes = parallel_map(lambda fold: _try(ctx, trainer, trial.candidate, fold), folds, jobs, lambda _: None)
+    return Trial(trial.candidate, outcomes)
+
+
+def find_base(ctx: Context) -> tuple[list[Step], TableArtifact]:
+    """The steps that each fold repeats, and the table that the folds are cut from."""
     steps = (
         preparing_steps(ctx.table(0), ctx.params["time_col"] or ctx.params["group_col"])
         if ctx.params["refit_steps"]
         else []
     )
-    base = steps[0].source if steps else ctx.table(0)
+    return steps, steps[0].source if steps else ctx.table(0)
+
+
+def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], None]) -> list[Fold]:
+    steps, base = find_base(ctx)
     if steps:
         print(f"run again for each fold: {', '.join(step.algo_name for step in steps)}")
     if shared := not_refitted(base, steps):
@@ -125,7 +137,11 @@ def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], Non
     _warn_of_encoded_group(ctx)
     count_unlabelled(ctx, ctx.table(0))
     trainer.judge_table()
-    masks, scratch = fold_masks(ctx, base, has_classes=trainer.has_classes), ctx.hold(scratch_of)
+    return _cut_folds(ctx, fold_masks(ctx, base, has_classes=trainer.has_classes), on_fold)
+
+
+def _cut_folds(ctx: Context, masks: Masks, on_fold: Callable[[Fold], None]) -> list[Fold]:
+    (steps, base), scratch = find_base(ctx), ctx.hold(scratch_of)
     facts = {
         key: base.sidecar[key] for key in ("transforms", "reading", "group_column", "pandas") if key in base.sidecar
     }

@@ -1,0 +1,147 @@
+"""Tells copies of rows from rows that are equal by chance, as they are in a table with few distinct rows."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+import pyarrow as pa
+import pyarrow.compute as pc
+from numpy.typing import NDArray
+
+from ..runtime.compat import zip
+from .ancestry import load_ancestor, trace_ancestors
+from .changes import HashedTable, hash_cells
+from .tables import TableArtifact
+
+Array = NDArray[Any]
+# A table, and an index of the rows that are meant.
+Part = tuple[TableArtifact, Any]
+
+MOST_CELLS = 200_000_000
+SCREENED_FROM, SCREENED_ROWS = 100_000, 4_000
+ID_SHARE, FEWEST_DISTINCT = 0.98, 50
+
+
+def list_comparable(*tables: TableArtifact) -> list[str]:
+    """The plain columns that all tables have."""
+    plain = [{field.name for field in each.schema if not pa.types.is_nested(field.type)} for each in tables]
+    return sorted(set.intersection(*plain))
+
+
+def find_unprepared(table: TableArtifact, label: str | None, shared_steps: int = 0) -> Part:
+    """The table that has these rows as they were before transforms and predictions, and an index of them in it.
+
+    It takes a pass over all cells to get behind a split, so that is not done for the first `shared_steps` transforms.
+    """
+    rows: Any = slice(None)
+    is_scored = "prediction_column" in table.sidecar
+    while sources := load_ancestor(table).sources:
+        source = sources[0]
+        is_prediction = table.sidecar.get("created_by", {}).get("algo_name") == "algo_local_model_predict"
+        is_row_wise = is_prediction or len(table.transforms) > len(source.transforms)
+        if source.rows != table.rows or not (is_row_wise or _keeps_order(table, source, label)):
+            # A split, filter or sort is crossed by value, and only to get behind a transform or a prediction.
+            names = list_comparable(table, source)
+            is_wanted = is_scored or len(source.transforms) > shared_steps
+            if not (is_wanted and names and source.rows) or (table.rows + source.rows) * len(names) > MOST_CELLS:
+                break
+            own, theirs = (HashedTable(each).hash_rows(names) for each in (table, source))
+            places = pc.index_in(own[rows], value_set=pa.array(theirs))
+            if places.null_count:
+                break
+            rows = places.to_numpy()
+        table, is_scored = source, is_scored and not is_prediction
+    return table, rows
+
+
+def _keeps_order(table: TableArtifact, source: TableArtifact, label: str | None) -> bool:
+    return label not in list_comparable(table, source) or table.read([label])[0].equals(source.read([label])[0])
+
+
+class ComparedRows:
+    """The rows of one or more tables, one after the other, compared by their features and their label."""
+
+    def __init__(self, parts: Sequence[Part], features: Sequence[str] | None, label: str | None) -> None:
+        """All shared columns stand in for `features` that are None, or that the tables do not have yet."""
+        self._parts, first = parts, parts[0][0]
+        self._hashed = [HashedTable(table) for table, _ in parts]
+        self._sizes = [table.rows if isinstance(rows, slice) else len(rows) for table, rows in parts]
+        shared = list_comparable(*(table for table, _ in parts))
+        self._label = [name for name in shared if name == label]
+        is_known = features and set(features).issubset(shared)
+        self._features = [name for name in (features if features and is_known else shared) if name != label]
+        self.is_too_large = sum(table.rows for table, _ in parts) * len(self._features) > MOST_CELLS
+        self._distinct = {each["name"]: each.get("distinct", 0) for each in first.sidecar["columns"]}
+        unique = [name for name in self._features if self._distinct.get(name, 0) >= ID_SHARE * first.rows]
+        # Scaling turns an id into fractions, so the earlier tables have a say.
+        fields = [field for each in trace_ancestors(first, unique) for field in each.table.schema] if unique else []
+        ids = {field.name for field in fields if not pa.types.is_floating(field.type)}.intersection(unique)
+        self._without_ids = [name for name in self._features if name not in ids]
+
+    def may_repeat(self) -> bool:
+        """Clears a large table by as few columns as it takes to tell a sample of its last part from all other rows."""
+        if sum(sizes := self._sizes) <= SCREENED_FROM:
+            return True
+        sample = sum(sizes[:-1]) + np.random.default_rng(0).choice(sizes[-1], min(sizes[-1], SCREENED_ROWS), False)
+        left, keys = np.arange(sum(sizes)), np.zeros(sum(sizes), np.uint64)
+        for place, name in enumerate(sorted(self._without_ids + self._label, key=lambda each: -self._distinct[each])):
+            keys += self._hash_column(name, left if place else None) * _find_weight(place)
+            is_left = pc.is_in(keys, pa.array(keys[np.searchsorted(left, sample)])).to_numpy(zero_copy_only=False)
+            left, keys = left[is_left], keys[is_left]
+            if len(left) < 1.005 * len(sample):
+                return False
+        return True
+
+    def find_copies(self, least_share: float = 0) -> Array | None:
+        """A key for each row that its copies share, or None if no more rows repeat than chance explains."""
+        for features in dict.fromkeys(map(tuple, (self._without_ids, self._features))):
+            names = [*features, *self._label]
+            if len(names) > 1 and self._repeats_beyond_chance(names, whole := self._hash_rows(names), least_share):
+                # If the features have few values, only the label tells a copy from a similar row.
+                keys = self._hash_rows(features)
+                return keys if 2 * pc.count_distinct(keys).as_py() >= pc.count_distinct(whole).as_py() else whole
+        return None
+
+    def _repeats_beyond_chance(self, names: list[str], keys: Array, least_share: float) -> bool:
+        """Where rows are equal by chance, many others differ in just one cell. Copies have no such neighbours."""
+        distinct, first, counts = np.unique(keys, return_index=True, return_counts=True)
+        if len(distinct) < max(2, min(FEWEST_DISTINCT, len(keys) / 10)) or 1 - len(distinct) / len(keys) <= least_share:
+            return False
+        if len(np.unique(counts)) > 4 and np.gcd.reduce(counts) > 1:  # The whole file was repeated.
+            return True
+        for place, name in enumerate(names):
+            cells = self._hash_column(name)[first]
+            values, others = number_keys(cells), number_keys(distinct - cells * _find_weight(place))
+            shares = (np.bincount(values)[values] - 1) / len(distinct)
+            # This is the chance that a row turns into one of its neighbours if this cell gets another value.
+            chance = np.mean((np.bincount(others, shares)[others] - shares) / (1 - shares))
+            if chance >= np.mean(counts > 1) / 2:
+                return False
+        return True
+
+    def _hash_rows(self, names: Sequence[str]) -> Array:
+        """A sum, so that one column can be taken out again."""
+        return np.asarray(sum(self._hash_column(name) * _find_weight(place) for place, name in enumerate(names)))
+
+    def _hash_column(self, name: str, chosen: Array | None = None) -> Array:
+        if chosen is None:
+            return np.concatenate(
+                [each.hash_column(name)[part[1]] for each, part in zip(self._hashed, self._parts, strict=True)]
+            )
+        cells, start = [], 0
+        for (table, rows), count in zip(self._parts, self._sizes, strict=True):
+            own = chosen[(chosen >= start) & (chosen < start + count)] - start
+            cells.append(hash_cells(table.read([name]).column(0).take(own if isinstance(rows, slice) else rows[own])))
+            start += count
+        return np.concatenate(cells)
+
+
+def number_keys(keys: Array) -> Array:
+    """Numbers the distinct keys from 0, in order of appearance."""
+    return np.array(pa.array(keys).dictionary_encode().indices)
+
+
+def _find_weight(place: int) -> np.uint64:
+    return np.uint64(pow(0x9E3779B97F4A7C15, place + 1, 2**64))

@@ -1,0 +1,85 @@
+"""Notices rows that are ordered in time and resemble their neighbours, so that a random split flatters a model."""
+
+from __future__ import annotations
+
+import re
+import warnings
+from collections.abc import Iterator
+from typing import Any
+
+import numpy as np
+import pyarrow as pa
+import pyarrow.compute as pc
+from numpy.typing import NDArray
+
+from ..artifacts.ancestry import load_ancestor
+from ..artifacts.tables import TableArtifact
+from ..tabular.columns import decoded, is_numeric, is_text, logical_type
+from .attempt import AttemptContext
+from .optional_checks import skip_on_error
+from .review import CHECKED, FAILED, TIME
+
+HEAD_ROWS, FEWEST_ROWS = 20_000, 100
+LEAST_RESEMBLANCE = 0.5
+_DATE = re.compile(r"\d{4}[-/]\d\d?[-/]\d\d?|\d\d?[-/.]\d\d?[-/.]\d{4}")
+
+
+@skip_on_error("the order in time")
+def judge_time_order(ctx: AttemptContext, trained: TableArtifact, held: TableArtifact | None) -> None:
+    """Without `held`, the rows are cut into random folds."""
+    ctx.review.checks[TIME], label = FAILED, ctx.params["y_col"]
+    names = [name for name in _list_dates(trained) if name != label and (held is None or name in held.schema.names)]
+    for name in names if label in trained.schema.names else ():
+        if held is not None:
+            known, asked = (_read_times(each, name, HEAD_ROWS * each.rows // trained.rows) for each in (trained, held))
+            if np.mean((asked > np.nanmin(known)) & (asked < np.nanmax(known))) < 0.5:
+                continue
+        # A user's split may have shuffled the rows, so its input is tried too.
+        tables = [trained, *load_ancestor(trained).sources[:1]]
+        if any(_resembles_neighbours(each, name, label) for each in tables if {name, label} <= {*each.schema.names}):
+            ctx.warn(
+                "split_ignores_time",
+                f'Rows that are close in "{name}" have similar labels, and were held out at random, so later rows may '
+                f'score worse. To predict the future, split by time: set time to "{name}" (train: --time-col).',
+            )
+            break
+    ctx.review.checks[TIME] = CHECKED if names else "no date column"
+
+
+def _list_dates(table: TableArtifact) -> Iterator[str]:
+    preview = table.sidecar.get("preview", {})
+    first = {name: row[place] for row in preview.get("rows", [])[:1] for place, name in enumerate(preview["columns"])}
+    for field in table.schema:
+        if logical_type(field.type) == "datetime" or (is_text(field.type) and _DATE.match(first.get(field.name) or "")):
+            yield field.name
+
+
+def _read_times(table: TableArtifact, name: str, rows: int) -> NDArray[Any]:
+    """The first times as numbers. Text is read with the day or the month first, whichever fits more cells."""
+    import pandas as pd
+
+    cells = decoded(next(table.batches([name], max(rows, 1))).column(0)).to_pandas()
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        readings = [pd.to_datetime(cells, errors="coerce", utc=True, dayfirst=each) for each in (False, True)]
+    return np.asarray((max(readings, key=pd.Series.count) - pd.Timestamp(0, tz="UTC")).dt.total_seconds())
+
+
+def _resembles_neighbours(table: TableArtifact, name: str, label: str) -> bool:
+    if table.rows < FEWEST_ROWS:
+        return False
+    times, labels = _read_times(table, name, HEAD_ROWS), decoded(next(table.batches([label], HEAD_ROWS)).column(0))
+    ranks = np.asarray(pc.rank(labels, tiebreaker="dense"), dtype=np.int64)
+    is_amount = is_numeric(labels.type) and not pa.types.is_boolean(labels.type) and ranks.max() > 20
+    # Equal times are shuffled, because the table may be sorted by its label.
+    orders = [np.lexsort((np.random.default_rng(0).random(len(times)), times))[: np.count_nonzero(~np.isnan(times))]]
+    if is_amount and np.mean(np.diff(times) > 0) > 0.8:  # Several series may follow each other.
+        orders.append(np.arange(len(times)))
+    for y in (ranks[order] for order in orders if len(order) >= FEWEST_ROWS):
+        if is_amount:
+            near, usual = np.mean(np.diff(y) ** 2), 2 * y.var()
+        else:
+            near, usual = np.mean(np.diff(y) != 0), 1 - np.sum((np.bincount(y) / len(y)) ** 2)
+        if near < (1 - LEAST_RESEMBLANCE) * usual:
+            return True
+    return False
