@@ -49,7 +49,7 @@ export const modelTable = (models: readonly ModelView[], io: Io): string =>
         title: 'version',
         align: 'right',
         value: (model) =>
-          `${model.version}${holdMark(model)}${model.doubts === undefined ? '' : ' (doubtful)'}`,
+          `${model.version}${holdMark(model)}${model.doubts === undefined ? '' : ' (warnings)'}`,
       },
       {
         title: 'aliases',
@@ -97,7 +97,7 @@ export function modelLines(model: ModelView): readonly string[] {
     ['parameters', pairs(deployment['params'])],
     ['threshold', textOf(model.threshold)],
     ['metrics', pairs(pickMetrics(model, 8))],
-    ...(model.doubts ?? []).map(({ message }) => ['doubt', oneLine(usePlainNames(message))] as const),
+    ...(model.doubts ?? []).map(({ message }) => ['warning', oneLine(usePlainNames(message))] as const),
     ['relies on', describeImportance(model.important_columns ?? [])],
     ['data', textOf(deployment['data_hash'])],
     ['libraries', pairs(deployment['library_versions'])],

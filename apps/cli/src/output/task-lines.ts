@@ -43,6 +43,7 @@ export function* endLines({ result, error }: TaskView, io: Io): Generator<string
   for (const [name, value] of Object.entries(result.metrics)) yield `${name} = ${cellText(value)}`
   const sentence = baselineSentence(result.metrics)
   if (sentence !== null) yield sentence
+  if (result.checked !== undefined) yield oneLine(result.checked)
   for (const warning of result.warnings ?? []) yield warningLine(warning.operator_id, warning, io)
   if (result.value !== null) yield `value ${oneLine(cellText(result.value))}`
 }

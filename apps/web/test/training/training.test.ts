@@ -42,6 +42,7 @@ it('makes a sensible request of a choice of nothing but the data', () => {
     algorithm: 'trees',
     dataset: 7,
     edition: 2027,
+    keep_copies: true,
     target: 'left',
     features: ['age', 'city'],
     transforms: ['fill_missing', 'label_encode'],

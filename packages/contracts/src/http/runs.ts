@@ -162,7 +162,7 @@ export const operatorTaskSchema = named(
     warnings: z
       .array(operatorWarningSchema)
       .exactOptional()
-      .describe('Reasons to doubt the result, such as leakage into an evaluation. Absent if there are none.'),
+      .describe('Warnings about the result, such as leakage into an evaluation. Absent if there are none.'),
     reuse: reuseSchema
       .exactOptional()
       .describe('Present when the operator uses the cache, or a partial run did not run it.'),

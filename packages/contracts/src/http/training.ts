@@ -111,6 +111,7 @@ export const trainBodySchema = named(
       .describe(
         'Rows with the same value, such as those of one customer, are held out together, also in the folds of a parameter search. The column is never a feature.',
       ),
+    keep_copies: z.boolean().optional().describe('Keeps copies of a row together. Default: in a ranking.'),
     time_col: columnNameSchema
       .optional()
       .describe(
@@ -130,7 +131,7 @@ export const trainBodySchema = named(
           .enum(['hold', 'warn'])
           .optional()
           .describe(
-            '`hold`: a doubtful version does not replace a sound one. Default: `hold` for a list of algorithms, else `warn`.',
+            '`hold`: a version with warnings does not replace a sound one. Default: `hold` for a list of algorithms, else `warn`.',
           ),
       })
       .optional()

@@ -30,12 +30,18 @@ export const readingDoubts = {
   bare_quote: 'A quote in an unquoted cell, as in `12" pipe`, was kept as text. Quote the cell.',
 }
 
-/** These warnings say that a result is doubtful, although its operator did what it was asked to. */
+/** These warnings say that a result may be wrong, although its operator did what it was asked to. */
 export const verdicts = {
   no_better_than_baseline:
     'The model hardly beats always answering the commonest label or the mean. Add features, or change the threshold if the message says so.',
   leaking_feature:
-    'One feature alone predicts the label, or the label was computed from features. Leave them out unless they are known at prediction time.',
+    'One or two features give the label away, or the label was computed from features. Leave them out unless they are known at prediction time.',
+  copied_rows:
+    'Held-out rows are copies of training rows, which inflates the score. Set `keep_copies` on the split or the folds, or deduplicate first.',
+  nearly_perfect:
+    'A held-out score is almost perfect, and no other warning explains it. Check that the features do not give the label away.',
+  split_ignores_time:
+    'Rows that resemble their neighbours in time were held out at random. To predict the future, split by time.',
   similar_labels: 'Labels that differ only by case or padding count as separate classes. Spell them alike.',
   target_changed:
     'A new version predicts another column, task or set of labels than the serving one. Roll it back, or deploy it under another name.',

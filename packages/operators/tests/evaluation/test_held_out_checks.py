@@ -53,7 +53,7 @@ def test_unseen_rows_get_the_score_of_scikit_learn_although_the_id_is_a_scaled_f
     is_unseen = ~held.apply(tuple, axis=1).isin(set(training.apply(tuple, axis=1)))
     expected = r2_score(held.y[is_unseen], read(found.scored.out()).predict_result[is_unseen])
     assert found.report.metrics["unseen_r2"] == pytest.approx(expected)
-    assert f"The other {is_unseen.sum()} rows get R² {expected:.3f}" in found.warnings["copied_rows"]["message"]
+    assert f"R² {expected:.3f}, not {found.score:.3f}" in found.warnings["copied_rows"]["message"]
 
 
 @pytest.mark.parametrize("screened_from", [0, copies.SCREENED_FROM])
@@ -68,6 +68,15 @@ def test_copies_are_found_behind_a_sort_and_gaps_in_the_label(workspace, monkeyp
     answers = KNeighborsClassifier(1).fit(training[FEATURES], training.y).predict(unseen[FEATURES])
     assert "copied_rows" in warnings_of(report)
     assert report.metrics["unseen_auc"] == pytest.approx(roc_auc_score(unseen.y, answers))
+
+
+def test_copies_are_found_if_own_code_applies_the_model(workspace):
+    training, held = split(workspace, TWICE)
+    model = run(workspace, "model_knn", training, y_col="y", x_cols=FEATURES, **NEAREST)
+    code = "def score(rows, model):\n    return rows.assign(p=model.predict(rows).predict_result.to_numpy())"
+    ports = {"inputs": ["rows", {"name": "model", "type": "Model"}], "outputs": ["scored"]}
+    scored = run(workspace, "python", held, model.out(), code=code, function="score", **ports)
+    assert list(warnings_of(run(workspace, "model_eval", scored.out(), y_col="y", pre_col="p"))) == ["copied_rows"]
 
 
 def test_a_perfect_score_on_nothing_but_copies_is_not_taken_for_a_good_one(workspace):

@@ -36,7 +36,8 @@ export function readHoldOut(
   // Groups and time decide on their own where a row goes.
   const keepsCopies =
     group === null && !isByTime && (body.keep_copies ?? trainer?.algo_name === comparisonAlgorithm)
-  if (keepsCopies && Object.hasOwn(trainer?.params.properties ?? {}, 'keep_copies')) params['keep_copies'] ??= true
+  if (keepsCopies && Object.hasOwn(trainer?.params.properties ?? {}, 'keep_copies'))
+    params['keep_copies'] ??= true
   const given = typeof body.split === 'number' ? { test: body.split, seed: 0 } : body.split
   if (given === undefined) return { split: null, group, time, params }
   if ('column' in given) {
@@ -50,7 +51,8 @@ export function readHoldOut(
       )
     return { split: given, group, time, params }
   }
-  if (!isByTime) return { split: { ...given, ...(group !== null && { group }), ...(keepsCopies && { keepsCopies }) }, group, time, params }
+  const together = group === null ? keepsCopies && { keepsCopies } : { group }
+  if (!isByTime) return { split: { ...given, ...together }, group, time, params }
   if (given.stratify !== undefined)
     warn('ignored_key', 'split.stratify', 'stratify is ignored, because the latest rows are held out')
   return { split: { test: given.test, seed: given.seed, time }, group, time, params }

@@ -120,7 +120,7 @@ const isClusterEvaluator = (name: string): boolean => name === 'algo_local_clust
 function splitParams(split: TrainingSplit): JsonObject {
   if ('column' in split)
     return { split_type: 3, ext1: split.column, ext2: split.modulus, remainder: split.remainder }
-  const { test, seed, stratify, group, time } = split
+  const { test, seed, stratify, group, time, keepsCopies } = split
   return {
     split_type: 1,
     // 1 - 0.2 is 0.8, and not 0.7999999999999999.
@@ -128,5 +128,6 @@ function splitParams(split: TrainingSplit): JsonObject {
     ...(time === undefined ? { seed } : time === null ? { shuffle: false } : { time_col: time }),
     ...(group === undefined ? {} : { group_col: group }),
     ...(stratify === undefined ? {} : { stratify }),
+    ...(keepsCopies && { keep_copies: true }),
   }
 }

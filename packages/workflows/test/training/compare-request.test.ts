@@ -101,3 +101,14 @@ test('one algorithm is trained even if no sample can be read', async () => {
   const readSample = () => Promise.reject(new Error('busy'))
   expect(await choosePositive(body, training, { readSample })).toBeNull()
 })
+
+test.each([
+  [{ algorithm: ['knn', 'gbdt'] }, ['split', 'train']],
+  [{ algorithm: ['knn', 'gbdt'], keep_copies: false }, []],
+  [{ algorithm: ['knn', 'gbdt'], group_col: 'paid' }, []],
+  [{ keep_copies: true }, ['split']],
+  [{}, []],
+])('%j keeps copies together in %j', (given, expected) => {
+  const { operators } = parseDagDocument(trainSource(check(given).training, algorithms), { algorithms }).plan
+  expect(operators.filter(({ params }) => params.keep_copies).map(({ id }) => id)).toEqual(expected)
+})

@@ -36,6 +36,7 @@ interface TrainFlags extends RemoteFlags {
   readonly split?: string
   readonly groupCol?: string
   readonly timeCol?: string
+  readonly keepCopies?: boolean
   readonly evaluate?: boolean
   readonly deploy?: string
   readonly alias?: string
@@ -91,6 +92,7 @@ export const trainCommand: AddCommands = (program, cli) => {
     .option('--split <share>', 'rows to hold out: a fraction (0.2), or column%modulus (ID%5)')
     .option('--group-col <column>', 'hold out whole groups, such as customers; the column is never a feature')
     .option('--time-col <column>', 'hold out the latest rows by this column of dates or numbers')
+    .option('--keep-copies', 'keep copies of a row on one side of the split (default: in a ranking)')
     .option('--evaluate', 'evaluate the model even if no rows are held out')
     .option('--no-evaluate', 'skip evaluation')
     .option('--deploy <model>', 'register the model under this name')
@@ -103,7 +105,7 @@ export const trainCommand: AddCommands = (program, cli) => {
     .addOption(
       new Option(
         '--on-doubt <action>',
-        'hold keeps a doubtful version from replacing a sound one (default: hold for several algorithms, else warn)',
+        'hold keeps a version with warnings from replacing a sound one (default: hold for several algorithms, else warn)',
       ).choices(['hold', 'warn']),
     )
     .option('--name <name>', 'the DAG is called train-<name>')
@@ -199,6 +201,7 @@ function trainBody(flags: TrainFlags): TrainingRequest {
     split: flags.split === undefined ? undefined : splitOf(flags.split),
     group_col: flags.groupCol,
     time_col: flags.timeCol,
+    keep_copies: flags.keepCopies,
     deploy:
       flags.deploy === undefined
         ? undefined

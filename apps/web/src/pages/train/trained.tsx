@@ -55,6 +55,7 @@ export function Trained({ task: { run_id: run, result }, onLeaveOut }: TrainedPr
           </Row>
         )}
         <Measures positive={result?.positive_label} metrics={result?.metrics ?? {}} />
+        {result?.checked !== undefined && <p className="hint">{result.checked}</p>}
         {model !== null && (
           <Row>
             <LinkButton

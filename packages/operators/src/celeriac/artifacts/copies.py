@@ -10,9 +10,10 @@ import pyarrow as pa
 import pyarrow.compute as pc
 from numpy.typing import NDArray
 
-from ..runtime.compat import zip
+from ..tabular.columns import decoded
 from .ancestry import load_ancestor, trace_ancestors
 from .changes import HashedTable, hash_cells
+from .partial_reads import GROUP_CELLS
 from .tables import TableArtifact
 
 Array = NDArray[Any]
@@ -20,7 +21,7 @@ Array = NDArray[Any]
 Part = tuple[TableArtifact, Any]
 
 MOST_CELLS = 200_000_000
-SCREENED_FROM, SCREENED_ROWS = 100_000, 4_000
+SCREENED_FROM, SCREENED_ROWS = 100_000, 4_200
 ID_SHARE, FEWEST_DISTINCT = 0.98, 50
 
 
@@ -30,7 +31,7 @@ def list_comparable(*tables: TableArtifact) -> list[str]:
     return sorted(set.intersection(*plain))
 
 
-def find_unprepared(table: TableArtifact, label: str | None, shared_steps: int = 0) -> Part:
+def find_unprepared(table: TableArtifact, label: str, shared_steps: int) -> Part:
     """The table that has these rows as they were before transforms and predictions, and an index of them in it.
 
     It takes a pass over all cells to get behind a split, so that is not done for the first `shared_steps` transforms.
@@ -40,24 +41,28 @@ def find_unprepared(table: TableArtifact, label: str | None, shared_steps: int =
     while sources := load_ancestor(table).sources:
         source = sources[0]
         is_prediction = table.sidecar.get("created_by", {}).get("algo_name") == "algo_local_model_predict"
-        is_row_wise = is_prediction or len(table.transforms) > len(source.transforms)
-        if source.rows != table.rows or not (is_row_wise or _keeps_order(table, source, label)):
+        names, is_row_wise = list_comparable(table, source), len(table.transforms) > len(source.transforms)
+        may_reorder = label in names and not (is_prediction or is_row_wise)
+        if source.rows != table.rows or (may_reorder and table.read([label])[0] != source.read([label])[0]):
             # A split, filter or sort is crossed by value, and only to get behind a transform or a prediction.
-            names = list_comparable(table, source)
             is_wanted = is_scored or len(source.transforms) > shared_steps
             if not (is_wanted and names and source.rows) or (table.rows + source.rows) * len(names) > MOST_CELLS:
                 break
             own, theirs = (HashedTable(each).hash_rows(names) for each in (table, source))
-            places = pc.index_in(own[rows], value_set=pa.array(theirs))
+            in_turn = pc.index_in(_add_occurrence(own), pa.array(_add_occurrence(theirs)))
+            places = pc.coalesce(in_turn, pc.index_in(own, pa.array(theirs)))
             if places.null_count:
                 break
-            rows = places.to_numpy()
+            rows = places.to_numpy()[rows]
         table, is_scored = source, is_scored and not is_prediction
     return table, rows
 
 
-def _keeps_order(table: TableArtifact, source: TableArtifact, label: str | None) -> bool:
-    return label not in list_comparable(table, source) or table.read([label])[0].equals(source.read([label])[0])
+def _add_occurrence(keys: Array) -> Array:
+    """Lets equal rows be paired in turn, because they may differ in columns that were dropped."""
+    import pandas as pd
+
+    return np.asarray(keys + pd.Series(keys).groupby(keys).cumcount().to_numpy(np.uint64))
 
 
 class ComparedRows:
@@ -66,8 +71,9 @@ class ComparedRows:
     def __init__(self, parts: Sequence[Part], features: Sequence[str] | None, label: str | None) -> None:
         """All shared columns stand in for `features` that are None, or that the tables do not have yet."""
         self._parts, first = parts, parts[0][0]
-        self._hashed = [HashedTable(table) for table, _ in parts]
-        self._sizes = [table.rows if isinstance(rows, slice) else len(rows) for table, rows in parts]
+        for table, _ in parts:
+            if table.rows * len(table.schema) <= GROUP_CELLS:
+                table.read()  # The table keeps its rows, so that its columns are not read one by one.
         shared = list_comparable(*(table for table, _ in parts))
         self._label = [name for name in shared if name == label]
         is_known = features and set(features).issubset(shared)
@@ -82,15 +88,19 @@ class ComparedRows:
 
     def may_repeat(self) -> bool:
         """Clears a large table by as few columns as it takes to tell a sample of its last part from all other rows."""
-        if sum(sizes := self._sizes) <= SCREENED_FROM:
+        sizes = [table.rows if isinstance(rows, slice) else len(rows) for table, rows in self._parts]
+        if sum(sizes) <= SCREENED_FROM:
             return True
-        sample = sum(sizes[:-1]) + np.random.default_rng(0).choice(sizes[-1], min(sizes[-1], SCREENED_ROWS), False)
-        left, keys = np.arange(sum(sizes)), np.zeros(sum(sizes), np.uint64)
+        is_sampled, count = np.zeros(sum(sizes), bool), min(sizes[-1], SCREENED_ROWS)
+        is_sampled[-1 - np.random.default_rng(0).choice(sizes[-1], count, replace=False)] = True
         for place, name in enumerate(sorted(self._without_ids + self._label, key=lambda each: -self._distinct[each])):
-            keys += self._hash_column(name, left if place else None) * _find_weight(place)
-            is_left = pc.is_in(keys, pa.array(keys[np.searchsorted(left, sample)])).to_numpy(zero_copy_only=False)
-            left, keys = left[is_left], keys[is_left]
-            if len(left) < 1.005 * len(sample):
+            cells = self._read_column(name)
+            if not place:  # Hashing all rows would cost more than the rest of the check.
+                is_left = np.array(pc.is_in(cells, cells.filter(is_sampled)))
+                keys = np.zeros(np.count_nonzero(is_left), np.uint64)
+            keys += hash_cells(cells.filter(is_left)) * _find_weight(place)
+            is_left[is_left] = is_equal = np.isin(keys, keys[is_sampled[is_left]])
+            if len(keys := keys[is_equal]) < 1.005 * count:
                 return False
         return True
 
@@ -109,7 +119,8 @@ class ComparedRows:
         distinct, first, counts = np.unique(keys, return_index=True, return_counts=True)
         if len(distinct) < max(2, min(FEWEST_DISTINCT, len(keys) / 10)) or 1 - len(distinct) / len(keys) <= least_share:
             return False
-        if len(np.unique(counts)) > 4 and np.gcd.reduce(counts) > 1:  # The whole file was repeated.
+        # A file that was repeated as a whole earns a warning, even if a split cannot tell its copies from chance.
+        if least_share and len(np.unique(counts)) > 4 and np.gcd.reduce(counts) > 1:
             return True
         for place, name in enumerate(names):
             cells = self._hash_column(name)[first]
@@ -125,17 +136,13 @@ class ComparedRows:
         """A sum, so that one column can be taken out again."""
         return np.asarray(sum(self._hash_column(name) * _find_weight(place) for place, name in enumerate(names)))
 
-    def _hash_column(self, name: str, chosen: Array | None = None) -> Array:
-        if chosen is None:
-            return np.concatenate(
-                [each.hash_column(name)[part[1]] for each, part in zip(self._hashed, self._parts, strict=True)]
-            )
-        cells, start = [], 0
-        for (table, rows), count in zip(self._parts, self._sizes, strict=True):
-            own = chosen[(chosen >= start) & (chosen < start + count)] - start
-            cells.append(hash_cells(table.read([name]).column(0).take(own if isinstance(rows, slice) else rows[own])))
-            start += count
-        return np.concatenate(cells)
+    def _hash_column(self, name: str) -> Array:
+        return hash_cells(self._read_column(name))
+
+    def _read_column(self, name: str) -> pa.ChunkedArray:
+        columns = [(decoded(table.read([name])[0]), rows) for table, rows in self._parts]
+        parts = [pa.table({name: each if isinstance(rows, slice) else each.take(rows)}) for each, rows in columns]
+        return pa.concat_tables(parts, promote_options="permissive")[0]
 
 
 def number_keys(keys: Array) -> Array:

@@ -16,6 +16,7 @@ from ..steps.step_context import SKIP_REASON_LIMIT
 from ..storage.commit import Outputs
 from ..transforms import Transform
 from ..values import Values, describe_lost_digits
+from .review import Review
 
 PROGRESS_INTERVAL_S = 0.1
 WARNING_LIMIT = 1_000
@@ -69,6 +70,7 @@ class AttemptContext:
         self.learning: dict[str, Any] = {}
         # These run once the outputs are committed. A crash may come between the two.
         self.after_commit: list[Callable[[], None]] = []
+        self.review = Review()
         self._held: dict[Any, Any] = {}
         self._releases = ExitStack()
         self._manifest = manifest

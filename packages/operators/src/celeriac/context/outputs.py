@@ -85,9 +85,8 @@ class OutputContext(ProvenanceContext):
     def write_model_by(self, port: int, write: Callable[[str, dict[str, Any]], None], learning: dict[str, Any]) -> str:
         """Lets `write(place, facts)` store a model. `learning` overrides fields of its entry in the lineage."""
         earlier, self.learning = (self.learning, self._fitted), learning
-        write(
-            self._place(port, "Model"), self._record_fit(is_model=True) | self._describe_checks() | self._created_by()
-        )
+        facts = self._record_fit(is_model=True) | self._describe_checks()
+        write(self._place(port, "Model"), facts | self._created_by())
         self.learning, self._fitted = earlier  # The operator's tables have learnt nothing from this fit.
         return self._written(port, "Model")
 

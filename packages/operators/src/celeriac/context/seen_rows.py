@@ -18,7 +18,7 @@ from ..artifacts.tables import TableArtifact
 from ..artifacts.transforms import read_transform
 from ..storage import commit
 from .attempt import AttemptContext
-from .review import CHECKED, COPIES, OVERLAP, PRECEDED, TIME, TOO_LARGE, ScoredRows
+from .review import CHECKED, COPIES, OVERLAP, TIME, TOO_LARGE, ScoredRows
 from .time_order import judge_time_order
 
 # Fewer copies cannot move a score by much, and fewer unseen rows cannot show whether they did.
@@ -33,12 +33,11 @@ KEEP_COPIES = "set keep_copies: true on {} (train: --keep-copies), or deduplicat
 def find_model(scored: TableArtifact, column: str | None) -> ModelArtifact | None:
     """The model behind the predictions, also if other operators came between, or the user's code applied it."""
     for table in (each.table for each in trace_ancestors(scored, [column] if column else [])):
-        if column not in (None, *table.schema.names):
-            continue
         if table.sidecar.get("model") and column in (None, table.sidecar.get("prediction_column")):
             return ModelArtifact(table.sidecar["model"])
-        wired = [each["uri"] for each in commit.stored_inputs(table.uri) if each.get("type") == "Model"]
-        if len(wired) == 1 and "model" not in table.sidecar:
+        ports = (commit.stored_task(table.uri) or {}).get("inputs", {}).values()
+        wired = [each["uri"] for port in ports for each in port if each.get("type") == "Model"]
+        if len(wired) == 1 and column in table.schema.names:
             return ModelArtifact(wired[0])
     return None
 
@@ -81,9 +80,7 @@ def judge_seen_rows(ctx: AttemptContext, scored: TableArtifact, model: ModelArti
             asked = asked[TableArtifact(scored.uri).read([label]).column(0).is_valid().to_numpy()]
         _judge_copies(ctx, review.scored, asked, ~np.isin(asked, known))
     review.settle(CHECKED, OVERLAP, COPIES)
-    if ctx.has_warned("evaluated_on_training_rows") or ctx.has_warned("copied_rows"):
-        review.settle(PRECEDED, TIME)
-    elif "group_column" in trained.sidecar:
+    if "group_column" in trained.sidecar:
         review.settle("split by group", TIME)
     elif TIME not in review.checks:
         judge_time_order(ctx, old[0], new[0])

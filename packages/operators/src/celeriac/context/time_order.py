@@ -5,29 +5,31 @@ from __future__ import annotations
 import re
 import warnings
 from collections.abc import Iterator
-from typing import Any
 
 import numpy as np
+import pandas as pd
 import pyarrow as pa
 import pyarrow.compute as pc
-from numpy.typing import NDArray
 
 from ..artifacts.ancestry import load_ancestor
+from ..artifacts.copies import Array
 from ..artifacts.tables import TableArtifact
 from ..tabular.columns import decoded, is_numeric, is_text, logical_type
 from .attempt import AttemptContext
 from .optional_checks import skip_on_error
-from .review import CHECKED, FAILED, TIME
+from .review import CHECKED, FAILED, PRECEDED, TIME
 
-HEAD_ROWS, FEWEST_ROWS = 20_000, 100
-LEAST_RESEMBLANCE = 0.5
+HEAD_ROWS, FEWEST_ROWS, LEAST_RESEMBLANCE = 20_000, 100, 0.5
 _DATE = re.compile(r"\d{4}[-/]\d\d?[-/]\d\d?|\d\d?[-/.]\d\d?[-/.]\d{4}")
 
 
 @skip_on_error("the order in time")
 def judge_time_order(ctx: AttemptContext, trained: TableArtifact, held: TableArtifact | None) -> None:
     """Without `held`, the rows are cut into random folds."""
-    ctx.review.checks[TIME], label = FAILED, ctx.params["y_col"]
+    is_preceded = ctx.has_warned("evaluated_on_training_rows") or ctx.has_warned("copied_rows")
+    ctx.review.checks[TIME], label = PRECEDED if is_preceded else FAILED, ctx.params["y_col"]
+    if is_preceded:
+        return
     names = [name for name in _list_dates(trained) if name != label and (held is None or name in held.schema.names)]
     for name in names if label in trained.schema.names else ():
         if held is not None:
@@ -54,10 +56,8 @@ def _list_dates(table: TableArtifact) -> Iterator[str]:
             yield field.name
 
 
-def _read_times(table: TableArtifact, name: str, rows: int) -> NDArray[Any]:
+def _read_times(table: TableArtifact, name: str, rows: int) -> Array:
     """The first times as numbers. Text is read with the day or the month first, whichever fits more cells."""
-    import pandas as pd
-
     cells = decoded(next(table.batches([name], max(rows, 1))).column(0)).to_pandas()
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
@@ -66,8 +66,6 @@ def _read_times(table: TableArtifact, name: str, rows: int) -> NDArray[Any]:
 
 
 def _resembles_neighbours(table: TableArtifact, name: str, label: str) -> bool:
-    if table.rows < FEWEST_ROWS:
-        return False
     times, labels = _read_times(table, name, HEAD_ROWS), decoded(next(table.batches([label], HEAD_ROWS)).column(0))
     ranks = np.asarray(pc.rank(labels, tiebreaker="dense"), dtype=np.int64)
     is_amount = is_numeric(labels.type) and not pa.types.is_boolean(labels.type) and ranks.max() > 20

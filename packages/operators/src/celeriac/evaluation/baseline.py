@@ -13,11 +13,13 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ..context import Context
+from ..context.review import BASELINE, CHECKED
 from . import binary_metrics, multiclass_metrics
 
 LEAST_SKILL = 0.05
 FEWEST_ROWS = 100
 USEFUL_AUC = 0.6
+PERFECT_SKILL, PERFECT_R2, PERFECT_ROWS = 0.995, 0.999, 200
 MANY_CLASSES = 100
 _COUNTED = ("accuracy", "precision", "recall", "f1", "weighted_f1", "kappa")
 
@@ -99,6 +101,12 @@ def judge(ctx: Context, comparison: Comparison, rows: int, prefix: str = "") -> 
         ctx.value("baseline_label", comparison.label[:200])
     if comparison.skill is not None and comparison.skill < LEAST_SKILL and rows >= FEWEST_ROWS:
         ctx.warn("no_better_than_baseline", _describe_failure(comparison))
+    is_regression = comparison.label is None
+    # R² is a squared measure, so it must come nearer to 1.
+    if (comparison.skill or 0) >= (PERFECT_R2 if is_regression else PERFECT_SKILL) and rows >= PERFECT_ROWS:
+        score = f"R² is {comparison.skill:.4f}" if is_regression else f"Accuracy is {comparison.model['accuracy']:.4f}"
+        ctx.review.perfect_score = f"{score} on {rows} held-out rows"
+    ctx.review.settle(CHECKED, BASELINE)
     classes = [each for each in ctx.table(0).sidecar.get("classes") or () if isinstance(each, str)]
     is_crowded = len(classes) >= MANY_CLASSES or ctx.has_warned("many_classes")
     return comparison.to_metrics(prefix) | ({"many_classes": 1} if is_crowded else {})

@@ -22,7 +22,6 @@ from .leaks import SAMPLE_ROWS, find_leaking_pair, find_leaks
 SHOWN = 5
 MOST_COLUMNS = 50
 BY_CHANCE = 0.01
-
 Places = list[tuple[TableArtifact, list[str]]]
 
 

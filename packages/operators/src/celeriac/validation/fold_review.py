@@ -19,13 +19,10 @@ def review_folds(ctx: Context, trainer: Trainer, best: Trial, prefix: str = "") 
     if ctx.skips_verdicts or "y_col" not in trainer.schema["properties"]:
         return metrics
     review.settle(CHECKED, OVERLAP)
-    if not is_random(ctx):
-        review.settle("folds by group or time", COPIES, TIME)
-    elif not ctx.has_warned("leakage"):
+    if not is_random(ctx) or ctx.has_warned("leakage"):
+        review.settle(PRECEDED if is_random(ctx) else "folds by group or time", COPIES, TIME)
+    else:
         _judge_copies(ctx, trainer, best)
-    if ctx.has_warned("leakage") or ctx.has_warned("copied_rows"):
-        review.settle(PRECEDED, COPIES, TIME)
-    elif is_random(ctx):
         judge_time_order(ctx, find_base(ctx)[1], None)
     ctx.conclude_review()
     return metrics
