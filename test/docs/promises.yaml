@@ -1254,3 +1254,4 @@ elsewhere:
     tests:
       - packages/core/test/verdict-rates.itest.ts
       - packages/operators/tests/evaluation/test_verdicts.py
+      - packages/operators/tests/evaluation/test_held_out_checks.py

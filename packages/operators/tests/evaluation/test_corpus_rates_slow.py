@@ -2,8 +2,6 @@
 
 from collections import Counter
 
-import pytest
-
 from planted_faults import CODES, FAULTS, train_table
 from public_tables import FOR_TUNING, SET_ASIDE, TABLES
 
@@ -16,8 +14,8 @@ def list_false_alarms(training):
     return sorted(training.warnings.keys() - HARMLESS - {"no_better_than_baseline"})
 
 
-@pytest.mark.parametrize("names", [FOR_TUNING, SET_ASIDE], ids=["for_tuning", "set_aside"])
-def test_faults_that_move_the_score_are_named_and_honest_trainings_are_left_alone(workspace, names):
+def measure(workspace, names):
+    """Returns the number of faults that moved the score, and how many of them were missed."""
     honest, alarms, moved, misses = 0, [], Counter(), []
     for name in names:
         for code in CODES:
@@ -33,12 +31,15 @@ def test_faults_that_move_the_score_are_named_and_honest_trainings_are_left_alon
                 if move >= LEAST_MOVE:
                     moved[fault] += 1
                     if training.warnings.keys().isdisjoint(FAULTS[fault]):
-                        is_small = "leaking columns (too few rows)" in training.report.raw["values"]["checked"]
-                        misses.append((name, code, fault, round(move, 3), is_small and "column" in fault))
+                        misses.append((name, code, fault, round(move, 3)))
     missed = Counter(fault for _, _, fault, *_ in misses)
     print(f"\n{len(alarms)} of {honest} honest trainings got a warning: {alarms}")
     print(f"{moved.total() - len(misses)} of {moved.total()} faults were named; missed: {misses}")
     print({fault: f"{count - missed[fault]} of {count}" for fault, count in moved.items()})
     assert len(alarms) <= honest / 20
-    # The evaluation says so if a table has too few rows for the search for leaks.
-    assert sum(not is_admitted for *_, is_admitted in misses) <= 0.05 * moved.total()
+    return moved.total(), len(misses)
+
+
+def test_faults_that_move_the_score_are_named_and_honest_trainings_are_left_alone(workspace):
+    moved, missed = map(sum, zip(*(measure(workspace, names) for names in (FOR_TUNING, SET_ASIDE)), strict=True))
+    assert missed <= 0.05 * moved

@@ -46,6 +46,12 @@ def test_own_code_gets_one_warning_for_its_fault(workspace, fault):
     assert list(found) == ([FAULTS[fault][0]] if fault else [])
 
 
+def test_a_column_that_separates_the_classes_of_a_small_table_is_named(workspace):
+    assert train_table(workspace, "iris", "built_in", "one_column").warnings["leaking_feature"]["columns"] == [
+        "planted"
+    ]
+
+
 def test_unseen_rows_get_the_score_of_scikit_learn_although_the_id_is_a_scaled_feature(workspace):
     frame = plant(load_table("diabetes"), "other_ids", 0, is_regression=True)
     found = train_frame(workspace, frame, "built_in", is_regression=True)
@@ -94,8 +100,9 @@ def test_a_split_keeps_copies_together_and_leaves_other_tables_as_they_were(work
         split(workspace, TWICE, keep_copies=True, group_col="AGE")
 
 
-def test_few_distinct_rows_by_nature_get_no_warning(workspace):
-    assert not train_table(workspace, "passengers", "built_in").warnings
+def test_few_distinct_rows_by_nature_get_no_warning_unless_the_parts_overlap(workspace):
+    assert not train_table(workspace, "passengers", "own").warnings
+    assert list(train_table(workspace, "passengers", "own", "overlap").warnings) == ["evaluated_on_training_rows"]
 
 
 def test_folds_give_the_score_of_group_folds_and_withhold_a_ranking_that_rests_on_copies(workspace):

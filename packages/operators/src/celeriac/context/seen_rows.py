@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Mapping
 from typing import Any
 
 import numpy as np
 
-from ..artifacts.ancestry import trace_ancestors
+from ..artifacts.ancestry import load_ancestor, trace_ancestors
 from ..artifacts.changes import HashedTable
 from ..artifacts.copies import Array, ComparedRows, Part, find_unprepared, list_comparable
 from ..artifacts.lineage import rows_of, steps_of
@@ -25,7 +26,7 @@ from .time_order import judge_time_order
 LEAST_COPIED, FEWEST_UNSEEN = 0.05, 30
 # A small gain counts only if the errors of the rows confirm it.
 LEAST_GAIN, LARGE_GAIN, LEAST_ERROR_SHARE = 0.005, 0.05, 0.08
-SMALL_CELLS = 2_000_000
+SMALL_CELLS, COUNTED_ROWS = 2_000_000, 200_000
 SCORE_NAMES = {"r2": "R²", "auc": "AUC", "accuracy": "accuracy", "recall": "recall"}
 KEEP_COPIES = "set keep_copies: true on {} (train: --keep-copies), or deduplicate first."
 
@@ -58,14 +59,15 @@ def judge_seen_rows(ctx: AttemptContext, scored: TableArtifact, model: ModelArti
     old, new = (find_unprepared(each, label, shared_steps) for each in (trained, TableArtifact(scored.uri)))
     chain = [read_transform(uri) for uri in facts.get("transforms") or [] if uri not in old[0].transforms]
     inputs = [spec["name"] for spec in signature(model, chain)["inputs"]]
-    rows = ComparedRows([old, new], inputs, label)
+    rows, draw = ComparedRows([old, new], inputs, label), rows_of(scored.sidecar).get("draw")
+    is_one_draw = draw is not None and draw == rows_of(trained.sidecar).get("draw")
     if not set(list_comparable(old[0], new[0])) - {label}:
         review.settle("the rows share no features", OVERLAP, COPIES)
     elif not rows.may_repeat():
         pass
     elif rows.is_too_large:
         review.settle(TOO_LARGE, OVERLAP, COPIES)
-    elif not _is_one_draw(trained, scored) and (count := _count_seen(old, new, {*inputs, *model.features}, label)):
+    elif not is_one_draw and (count := _count_seen(old, new, {*inputs, *model.features}, label)):
         was, are = ("may have been", "may be") if "imported" in facts and is_earlier else ("was", "are")
         when = " in an earlier run" if is_earlier else ""
         fix = "Split by time, so that only newer rows are held out." if when else "Give each row to one part only."
@@ -86,11 +88,6 @@ def judge_seen_rows(ctx: AttemptContext, scored: TableArtifact, model: ModelArti
         judge_time_order(ctx, old[0], new[0])
 
 
-def _is_one_draw(trained: TableArtifact, held: TableArtifact) -> bool:
-    draw = rows_of(held.sidecar).get("draw")
-    return draw is not None and draw == rows_of(trained.sidecar).get("draw")
-
-
 def _count_seen(old: Part, new: Part, inputs: set[str], label: str) -> int:
     """0 unless clearly more rows match than the repeats among the training rows explain."""
     shared, before, now = set(list_comparable(old[0], new[0])), HashedTable(old[0]), HashedTable(new[0])
@@ -102,7 +99,14 @@ def _count_seen(old: Part, new: Part, inputs: set[str], label: str) -> int:
         expected = len(is_seen) * (1 + repeats[repeats > 1].sum()) / repeats.sum()
         if is_seen.sum() > max(1.5 * expected + 4 * math.sqrt(expected), len(is_seen) / 100):
             return int(is_seen.sum())
-    return 0
+    # Rows that are often equal by chance still give an overlap away, if the parts have more of them than their source.
+    source, other = (next(iter(load_ancestor(table).sources), None) for table, _ in (old, new))
+    if not (source and other and source.uri == other.uri and source.rows <= COUNTED_ROWS):
+        return 0
+    kept = list_comparable(source, old[0], new[0])
+    whole, first, second = (Counter(each.hash_rows(kept)) for each in (HashedTable(source), before, now))
+    excess = sum((first + second - whole).values())
+    return excess if excess > now.rows / 20 and not (first - whole or second - whole) else 0
 
 
 def _judge_copies(ctx: AttemptContext, scored: ScoredRows, keys: Array, is_unseen: Array) -> None:

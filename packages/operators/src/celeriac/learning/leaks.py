@@ -78,7 +78,7 @@ def _screen_head(table: TableArtifact, names: Sequence[str], target: str, is_reg
 def _draw_sample(label: pa.ChunkedArray, is_regression: bool) -> _Sample | None:
     """None if there are too few rows to judge by. A very rare label gets more than its share of the rows."""
     values = decoded(label).drop_null()
-    if len(values) < FEWEST_ROWS or not _is_ordered(values.type):
+    if len(values) < FEWEST_ROWS / (1 if is_regression else 2) or not _is_ordered(values.type):
         return None
     random = np.random.default_rng(0)
     rows = random.choice(len(values), min(len(values), SAMPLE_ROWS), replace=False)
@@ -124,7 +124,9 @@ class _Sample:
         return pair if fit >= PAIR_R2 else []
 
     def is_predicted_by(self, column: pa.ChunkedArray, share: float = LEAK_SHARE) -> bool:
-        x, is_category = _rank(column), is_text(column.type)
+        x, is_category, y = _rank(column), is_text(column.type), self._targets[0]
+        if len(x) < FEWEST_ROWS:  # These are too few for a tree, so the column must separate the classes exactly.
+            return bool(np.count_nonzero(np.diff(y[np.argsort(x, kind="stable")])) < y.max() <= len(y) / LEAF_ROWS)
         return any(self._score(y, self._predict(x, y, is_category)) >= share for y in self._targets)
 
     def _predict(self, x: Array, y: Array, is_category: bool) -> Array:

@@ -78,7 +78,7 @@ def count_labels(column: pa.ChunkedArray) -> dict[Any, int]:
 @skip_on_error("the search for similar labels")
 def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int], target: str | None = None) -> None:
     """Single letters may differ by case on purpose, as they do in handwriting."""
-    warn_of_many_classes(ctx, counts, ctx.params["y_col"])
+    warn_of_many_classes(ctx, counts, target := target or ctx.params["y_col"])
     groups: dict[str, list[str]] = {}
     for label, rows in sorted(counts.items(), key=lambda each: (-each[1], each[0])):
         if isinstance(label, str):
@@ -87,7 +87,7 @@ def warn_of_similar_labels(ctx: Context, counts: Mapping[Any, int], target: str 
     if similar := [" and ".join(group[:SHOWN]) for group in groups.values() if len(group) > 1]:
         ctx.warn(
             "similar_labels",
-            f"Column {show(target or ctx.params['y_col'])} has labels that differ only by case or padding: "
+            f"Column {show(target)} has labels that differ only by case or padding: "
             f"{'; '.join(similar[:SHOWN])}. They count as separate classes. If they mean the same, spell them alike.",
         )
 
