@@ -107,3 +107,25 @@ test('a trainer on the canvas prepares its columns with one click', async () => 
   await fix.waitFor({ state: 'detached' })
   await page.getByText('One-hot encode', { exact: true }).first().waitFor()
 })
+
+test('copies get a warning, unless they are kept together, as they are in a ranking', async () => {
+  const people = Array.from({ length: 300 }, (_, row) =>
+    [
+      (row * 37) % 101,
+      (row * 53) % 97,
+      (row * row) % 89,
+      (row * row * 7) % 13 > 5 ? 'left' : 'stayed',
+    ].join(),
+  )
+  const rows = [...people, ...people, ...people].map((row, id) => `${id},${row}`)
+  const file = ['badge,age,pay,commute,status', ...rows].join('\n')
+  await platform.api.json('POST', '/api/v1/datasets?id=2&name=staff', file, 'text/csv')
+  const command = 'train --dataset staff --target status --split 0.2 --watch --algorithm'
+  const train = async (...more: string[]) =>
+    JSON.stringify(await platform.cli(...command.split(' '), ...more))
+  expect(await train('random_forest')).toMatch(/Checked: baseline.*are copies of training rows/)
+  expect(await train('random_forest', '--keep-copies')).not.toContain('are copies')
+  const ranked = await train('random_forest,naive_bayes')
+  expect(ranked).toContain('ranking on 5 folds')
+  expect(ranked).not.toContain('are copies')
+})
