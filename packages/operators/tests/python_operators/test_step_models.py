@@ -106,7 +106,7 @@ def test_the_predict_operator_gives_the_objects_own_answers(workspace, name):
     expression, features, prepare = OBJECTS[name]
     trained, own = train(workspace, expression), train_plainly(expression)
     assert [each["name"] for each in trained.sidecar()["features"]] == features
-    assert list_warnings(trained) == []
+    assert list_warnings(trained) == (["leaking_feature"] if features == ["note"] else [])  # A note names its label.
     shuffled = store(workspace, NEW[features[::-1]])
     scored = workspace.run("algo_local_model_predict", {}, shuffled, trained.out()).columns()
     assert scored["predict_result"] == pytest.approx(own.predict(prepare(NEW)).tolist())

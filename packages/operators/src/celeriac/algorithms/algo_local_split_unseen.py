@@ -10,12 +10,12 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.changes import HashedTable
+from ..artifacts.copies import add_occurrence, find_unprepared
 from ..artifacts.model_signature import signature
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..artifacts.transforms import read_transform
 from ..context import Context
-from ..context.seen_rows import _find_unprepared
 from ..errors import ArtifactNotFound
 from ..table_output import write_halves
 from ..tabular.columns import require
@@ -51,7 +51,7 @@ def _identify_rows(ctx: Context, table: TableArtifact, model: ModelArtifact) -> 
     """Keys of the table's rows and of the model's training rows. Copies of a row, or a group, share one key."""
     if not model.sidecar.get("fitted_on"):
         _give_up(ctx, "the model does not record its training rows")
-    trained, rows = _find_unprepared(TableArtifact(model.sidecar["fitted_on"]))
+    trained, rows = find_unprepared(TableArtifact(model.sidecar["fitted_on"]), model.sidecar.get("target", ""), 0)
     chain = [read_transform(uri) for uri in model.sidecar.get("transforms") or []]
     # Other columns, such as a load time, may change with every export.
     names = [spec["name"] for spec in signature(model, chain)["inputs"]]
@@ -64,12 +64,8 @@ def _identify_rows(ctx: Context, table: TableArtifact, model: ModelArtifact) -> 
     if is_grouped or 10 * len(np.unique(known)) > len(known):
         return keys, known
     # Where a few values make up all rows, each row has a twin. Only occurrences beyond the trained ones are then new.
-    keys, known = (pd.util.hash_array(each + _count_earlier(each)) for each in (keys, known))
+    keys, known = (pd.util.hash_array(add_occurrence(each)) for each in (keys, known))
     return keys, known
-
-
-def _count_earlier(keys: Any) -> Any:
-    return pd.Series(keys).groupby(keys).cumcount().to_numpy(np.uint64)
 
 
 def _give_up(ctx: Context, reason: str) -> NoReturn:

@@ -49,7 +49,7 @@ def find_unprepared(table: TableArtifact, label: str, shared_steps: int) -> Part
             if not (is_wanted and names and source.rows) or (table.rows + source.rows) * len(names) > MOST_CELLS:
                 break
             own, theirs = (HashedTable(each).hash_rows(names) for each in (table, source))
-            in_turn = pc.index_in(_add_occurrence(own), pa.array(_add_occurrence(theirs)))
+            in_turn = pc.index_in(add_occurrence(own), pa.array(add_occurrence(theirs)))
             places = pc.coalesce(in_turn, pc.index_in(own, pa.array(theirs)))
             if places.null_count:
                 break
@@ -58,7 +58,7 @@ def find_unprepared(table: TableArtifact, label: str, shared_steps: int) -> Part
     return table, rows
 
 
-def _add_occurrence(keys: Array) -> Array:
+def add_occurrence(keys: Array) -> Array:
     """Lets equal rows be paired in turn, because they may differ in columns that were dropped."""
     import pandas as pd
 
