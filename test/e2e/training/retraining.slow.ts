@@ -50,10 +50,10 @@ test('the guide leads from a file to weekly retraining, an HTTP call and a rollb
   const ask = async () => JSON.parse(await shell(call))
   const file = join(cwd, 'customers.csv')
 
-  // The first labels say nothing, so that the second version is clearly better.
+  // The first labels have another threshold, so that the second version is clearly better.
   await writeRows(
     file,
-    range(0, 60).map((n) => ({ ...customer(n), churn: n % 3 ? 'stay' : 'churn' })),
+    range(0, 60).map((n) => ({ ...customer(n), churn: customer(n).tenure < 28 ? 'churn' : 'stay' })),
   )
   await shell(train)
   await writeRows(file, range(0, 300).map(customer))

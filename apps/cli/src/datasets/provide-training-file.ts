@@ -42,7 +42,7 @@ export async function provideTrainingFile(
       io.err(
         io.paint(
           'yellow',
-          legible(`doubt: line ${problems[0]?.line}: ${problems[0]?.message}, so it stays text`),
+          legible(`warning: line ${problems[0]?.line}: ${problems[0]?.message}, so it stays text`),
         ),
       )
       settled.add(misfit.column)

@@ -70,5 +70,5 @@ function summary(reading: DatasetReadingView): string {
 export function doubtLine({ column, line, message, choices }: ReadingDoubtView, screen: Screen): string {
   const place = column === null ? '' : `column "${column}"${line === null ? '' : `, line ${line}`}: `
   const advice = choices.length === 0 ? '' : `; try ${choices.map(flagsOf).join(' or ')}`
-  return screen.paint('yellow', legible(`doubt: ${place}${message}`)) + advice
+  return screen.paint('yellow', legible(`warning: ${place}${message}`)) + advice
 }

@@ -48,7 +48,7 @@ test('a doubt comes with flags that are safe to paste into a shell', () => {
   expect(readingLines({ id: 7, reading }, { columns: 64, paint: (_style, text) => text })).toEqual([
     'read as csv in gzip, encoding "gbk", delimiter "\\t", decimal',
     '  "."',
-    `doubt: column "age", line 3: is odd; try --null-tokens '$(x)'`,
+    `warning: column "age", line 3: is odd; try --null-tokens '$(x)'`,
     'to read the file differently, add these flags to',
     '  celeriac datasets add FILE --id 7 --replace --encoding gbk',
   ])

@@ -15,7 +15,7 @@ const wording: Readonly<Record<NotifiedEvent, { readonly type: string; readonly 
   failure: { type: 'run.failed', verb: 'failed' },
   success: { type: 'run.succeeded', verb: 'succeeded' },
   deadline: { type: 'run.deadline_missed', verb: 'missed its deadline' },
-  doubt: { type: 'run.doubtful', verb: 'has a doubtful result' },
+  doubt: { type: 'run.doubtful', verb: 'has a suspicious result' },
   approval: { type: 'run.approval_requested', verb: 'is waiting for approval' },
 }
 

@@ -33,9 +33,10 @@ export function readHoldOut(
   if (group !== null && time !== null)
     report('contradiction', 'time_col', 'rows are held out by group or by time, not both; remove one of them')
   const isByTime = time !== null || params['splitting'] === 'time'
+  // A request without an edition keeps its document, which older workers and its idempotency key know.
+  const isRanking = trainer?.algo_name === comparisonAlgorithm && body.edition !== undefined
   // Groups and time decide on their own where a row goes.
-  const keepsCopies =
-    group === null && !isByTime && (body.keep_copies ?? trainer?.algo_name === comparisonAlgorithm)
+  const keepsCopies = group === null && !isByTime && (body.keep_copies ?? isRanking)
   if (keepsCopies && Object.hasOwn(trainer?.params.properties ?? {}, 'keep_copies'))
     params['keep_copies'] ??= true
   const given = typeof body.split === 'number' ? { test: body.split, seed: 0 } : body.split

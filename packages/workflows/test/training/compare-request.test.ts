@@ -103,9 +103,9 @@ test('one algorithm is trained even if no sample can be read', async () => {
 })
 
 test.each([
-  [{ algorithm: ['knn', 'gbdt'] }, ['split', 'train']],
-  [{ algorithm: ['knn', 'gbdt'], keep_copies: false }, []],
-  [{ algorithm: ['knn', 'gbdt'], group_col: 'paid' }, []],
+  [{ algorithm: ['knn', 'gbdt'], edition: 2027 }, ['split', 'train']],
+  [{ algorithm: ['knn', 'gbdt'] }, []],
+  [{ algorithm: ['knn', 'gbdt'], edition: 2027, group_col: 'paid' }, []],
   [{ keep_copies: true }, ['split']],
   [{}, []],
 ])('%j keeps copies together in %j', (given, expected) => {

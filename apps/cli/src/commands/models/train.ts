@@ -201,7 +201,7 @@ function trainBody(flags: TrainFlags): TrainingRequest {
     split: flags.split === undefined ? undefined : splitOf(flags.split),
     group_col: flags.groupCol,
     time_col: flags.timeCol,
-    keep_copies: flags.keepCopies,
+    keep_copies: flags.keepCopies ?? (algorithm?.includes(',') || undefined),
     deploy:
       flags.deploy === undefined
         ? undefined

@@ -83,7 +83,7 @@ def find_slips(truth: Floats, deployment: dict[str, Any]) -> NDArray[np.bool_]:
     """Labels far outside the training range, if they are few. Many of them are a real change, and must count."""
     low, high = deployment.get("label_range", {}).get("plausible", (-math.inf, math.inf))
     far = (truth < low) | (truth > high)
-    return far & (far.sum() <= max(1, MOST_FAR_SHARE * len(truth)))
+    return np.asarray(far & (far.sum() <= max(1, MOST_FAR_SHARE * len(truth))))
 
 
 def spell_classes(values: pd.Series[Any], classes: list[str]) -> NDArray[Any]:
@@ -97,7 +97,7 @@ def spell_classes(values: pd.Series[Any], classes: list[str]) -> NDArray[Any]:
     # Millions of rows share a few texts.
     codes, distinct = pd.factorize(values)
     texts = [text if text in classes else folded.get(fold(text), text) for text in map(label_text, distinct.tolist())]
-    return np.array(texts, object)[codes]
+    return np.array(texts, object).take(np.asarray(codes))
 
 
 def measure_numbers(truth: Floats, predicted: Floats) -> Measured:
