@@ -139,7 +139,7 @@ export class Transport {
       throw new ApiError(404, { code: 'INVALID_PATH', detail: 'a name or id cannot be empty, "." or ".."' })
     const { token, session, team } = this.#options
     // Without revision 2, the server reports a waiting operator as running.
-    const headers: Record<string, string> = { accept, 'x-celeriac-api': '4' }
+    const headers: Record<string, string> = { accept, 'x-celeriac-api': '5' }
     if (typeof token === 'string') headers['authorization'] = `Bearer ${token}`
     if (typeof team === 'string') headers['x-celeriac-team'] = team
     // Pages of other sites cannot send this header, so the server requires it for changes made with a cookie.

@@ -155,11 +155,15 @@ function describeInput({
   integer,
   list = false,
   required,
+  min,
+  max,
   zone,
   categories,
 }: SignatureColumn): string {
   const facts = [`${list === false ? '' : 'list of '}${integer === true ? 'integer' : type}`]
   if (required === true) facts.push('required')
+  if (min !== undefined) facts.push(`at least ${min}`)
+  if (max !== undefined) facts.push(`at most ${max}`)
   if (zone !== undefined) facts.push(zone)
   if (categories !== undefined)
     facts.push(

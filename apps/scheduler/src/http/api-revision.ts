@@ -2,6 +2,7 @@
 import {
   apiRevisionHeader,
   type AttentionView,
+  type PredictionWarning,
   type RunEventView,
   type RunView,
   type ScheduleView,
@@ -14,7 +15,7 @@ import type { HeaderSpec } from './route.ts'
 export const revisionHeader: HeaderSpec = {
   [apiRevisionHeader]: {
     description:
-      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides. Send 4 if you know every kind of attention item on this page and the notification event `doubt`, and can wait a minute for a model to load. Below 4, the doubt `similar_values` is reported as `padded_text`.',
+      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides. Send 4 if you know every kind of attention item on this page and the notification event `doubt`, and can wait a minute for a model to load. Below 4, the doubt `similar_values` is reported as `padded_text`. Send 5 if you know the prediction warning `out_of_range`, which 2 to 4 get as `unknown_category`.',
     schema: z.string(),
   },
 }
@@ -39,6 +40,10 @@ export const doubtCodeFor = (
   headers: IncomingHttpHeaders,
   code: ReadingDoubt['code'],
 ): ReadingDoubt['code'] => (code !== 'similar_values' || knowsDoubts(headers) ? code : 'padded_text')
+
+/** Clients up to release 0.5 reject an unknown code too. Callers without the header check no codes. */
+export const warningFor = (headers: IncomingHttpHeaders, warning: PredictionWarning): PredictionWarning =>
+  warning.code === 'out_of_range' && Number(headers[apiRevisionHeader]) < 5 ? { ...warning, code: 'unknown_category' } : warning
 
 /** The kinds of items that were added later, each with its revision, its source and its words for older clients. */
 const newerKinds = [

@@ -8,6 +8,7 @@ import {
 } from '@celeriac/contracts'
 import { leadingAlias } from '@celeriac/core'
 import { predictBody, openBody } from '@celeriac/serving'
+import { warningFor } from '../http/api-revision.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams } from '../http/path-params.ts'
 import {
@@ -95,7 +96,7 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
           model: { name: model.name, version: model.version, alias: leadingAlias(model.aliases) },
           route,
           predictions: answer.predictions,
-          ...(answer.warnings && { warnings: answer.warnings }),
+          ...(answer.warnings && { warnings: answer.warnings.map((each) => warningFor(headers, each)) }),
         }),
       }
     },

@@ -9,6 +9,8 @@ export interface Input {
   /** Integers beyond 2^53 are sent as text. */
   readonly long?: boolean
   readonly list?: boolean | number
+  readonly min?: number
+  readonly max?: number
   readonly categories?: readonly Cell[]
   readonly observed?: { readonly categories?: readonly Cell[] }
 }
@@ -19,6 +21,10 @@ export function inputsOf({ signature }: Pick<ModelView, 'signature'>): readonly 
   const { inputs } = (signature ?? {}) as { readonly inputs?: readonly Input[] }
   return inputs ?? []
 }
+
+/** Such as `≥ 0, ≤ 23`. Empty if the input declares no bound. */
+export const describeBounds = ({ min, max }: Input): string =>
+  [min !== undefined && `≥ ${min}`, max !== undefined && `≤ ${max}`].filter(Boolean).join(', ')
 
 export type CellFault = 'missing' | 'notNumber' | 'notBoolean'
 export type ReadCell = { readonly cell: Cell } | { readonly fault: CellFault }

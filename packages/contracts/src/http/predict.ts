@@ -103,7 +103,7 @@ export interface Explanation {
 }
 
 const warningSchema = z.object({
-  code: z.enum(['unknown_category', 'missing_input', 'time_zone', 'version_changed']),
+  code: z.enum(['unknown_category', 'missing_input', 'time_zone', 'version_changed', 'out_of_range']),
   input: z.string().nullable().describe('Null if the warning is about the version.'),
   rows: z.array(z.number().int()).describe('The rows of the request that have such a value, counted from 0.'),
   values: z.array(scalar).describe('Up to three of the values, cut to 100 characters.'),

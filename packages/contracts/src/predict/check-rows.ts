@@ -73,7 +73,7 @@ export function checkRows(
         : (row as Readonly<Record<string, unknown>>)[column.name]
       const value = column.long === true || typeof given === 'bigint' ? spellLong(given, column) : given
       if (isFitting(value, column) && (!column.list || value === null))
-        return column.categories === undefined && column.zone === undefined
+        return column.categories === undefined && column.zone === undefined && isWithin(value, column)
           ? value
           : applyRules(value, column, `rows[${index}].${column.name}`, report)
       const amount = column.amount && typeof value === 'string' ? readAmount(value, column.amount) : undefined
@@ -147,19 +147,24 @@ function isFitting(value: unknown, column: SignatureColumn): value is Cell {
   }
 }
 
+const isWithin = (value: Cell, { min, max }: SignatureColumn): boolean =>
+  (min === undefined || Number(value) >= min) && (max === undefined || Number(value) <= max)
+
 type Report = (path: string, expected: string, got: string) => void
 
 const categorySets = new WeakMap<object, ReadonlySet<string>>()
 const shownCategories = 10
 
-/** Checks a fitting value against the declared categories, and applies the declared zone. */
+/** Checks a fitting value against the declared bounds and categories, and applies the declared zone. */
 function applyRules(
   value: Cell,
-  { type, categories, zone, observed }: SignatureColumn,
+  { type, categories, min, max, zone, observed }: SignatureColumn,
   path: string,
   report: Report,
 ): Cell {
   if (value === null) return null
+  if (min !== undefined && Number(value) < min) report(path, `at least ${min}`, show(value))
+  if (max !== undefined && Number(value) > max) report(path, `at most ${max}`, show(value))
   if (categories !== undefined) {
     // They compare as text, because a long integer may come as either.
     if (!categorySets.has(categories)) categorySets.set(categories, new Set(categories.map(String)))

@@ -24,6 +24,9 @@ export const signatureColumnSchema = z.looseObject({
   required: z.boolean().optional(),
   /** Other values are refused. */
   categories: categoriesSchema,
+  /** Numbers beyond these are refused. */
+  min: z.number().optional(),
+  max: z.number().optional(),
   /** An IANA name. Times with an offset are converted to this zone, and bare times are read in it. */
   zone: z.string().optional(),
   list: listSchema,

@@ -147,6 +147,7 @@ export const warningCodes = {
       'One algorithm of a comparison failed, so the ranking lacks it. Fix the cause that the message names, or take it off the list.',
     many_classes:
       'A text target has a hundred or more different values, and each counts as a class. If they are numbers, read them as numbers.',
+    missing_dropped: 'A filter with `!=` or `not_in` also dropped rows without a value. Set `keep_missing`, or add the condition `present`.',
     rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
   },
   Verdicts: verdicts,
@@ -177,6 +178,7 @@ export const warningCodes = {
     unknown_categories: 'The model does not know some categories. Check their spelling, or train again.',
     missing_input:
       'Some rows lack an input that training always had. Fill it in, or train on rows with such gaps.',
+    out_of_range: 'Some numbers lie far outside the training range. Check their unit, or train on such rows.',
     time_zone:
       "Some times have an offset where training had none, or the reverse. Declare the input's `zone`.",
     category_read_as_missing:

@@ -28,6 +28,8 @@ interface Column {
   readonly integer?: boolean
   readonly required?: boolean
   readonly categories?: readonly unknown[]
+  readonly min?: number
+  readonly max?: number
   readonly zone?: string
   readonly list?: boolean | number
 }
@@ -54,6 +56,9 @@ function losesCategories(was: Column, { categories }: Column): boolean {
   return categories !== undefined && (was.categories?.some((each) => !kept.has(each)) ?? true)
 }
 
+const losesNumbers = (was: Column, { min = -Infinity, max = Infinity }: Column): boolean =>
+  min > (was.min ?? -Infinity) || max < (was.max ?? Infinity)
+
 const losesMissing = (was: Column, column: Column): boolean =>
   (was.nullable === true && column.nullable !== true) || (isOptional(was) && !isOptional(column))
 
@@ -79,7 +84,7 @@ export function compareSignatures(before: unknown, after: unknown): readonly Sig
     else {
       if (typeOf(was) !== typeOf(column)) add('retyped', was, column, !isWidened(was, column))
       if (losesMissing(was, column)) add('required', was, column, true)
-      if (losesCategories(was, column)) add('narrowed', was, column, true)
+      if (losesCategories(was, column) || losesNumbers(was, column)) add('narrowed', was, column, true)
       if ((was.zone ?? 'UTC') !== (column.zone ?? 'UTC')) add('rezoned', was, column)
     }
   }

@@ -18,18 +18,25 @@ const histogramSchema = z
     null_tokens: z.array(z.string()).optional(),
     trim: z.boolean().optional(),
     encoded: z.boolean().optional(),
+    range: z.object({ min: z.number(), max: z.number(), mean: z.number(), std: z.number(), grows: z.boolean() }).optional(),
   })
   .refine(
     ({ shares, cuts, categories = [] }) => shares.length === (cuts ? cuts.length + 1 : categories.length) + 2,
   )
 export type InputHistogram = z.output<typeof histogramSchema>
 
-/** Whether new values are normal, as for sentences and ids. `list_categories` in Python has the same rule. */
+const moment = /\d[-/.]\w+[-/.]\d|\d:\d\d|^(19|20)\d\d\W?[QW]?\d|\w\W+(19|20)\d\d$/
+/** Amounts with units, compound keys and addresses, which code takes apart. A few of them may be bands or grades. */
+const parsed = /^\W*\d|\d\D+\d|@|:\/\//
+
+/** Whether new values are normal, as for sentences, ids and dates. `list_categories` in Python has the same rule. */
 export function isFreeText({ categories, rare, encoded, shares, rows }: InputHistogram): boolean {
   if (categories === undefined || encoded === true) return false
   const half = (1 - (shares.at(-1) ?? 0)) / 2
   if (rare === undefined) return (shares.at(-2) ?? 0) > half
   const texts = [...categories, ...rare].filter((value) => typeof value === 'string')
+  const taken = texts.filter((text) => moment.test(text) || (texts.length > 20 && parsed.test(text)))
+  if (taken.length > texts.length / 2) return true
   const sentences = texts.filter((text) => text.split(' ', 4).length === 4)
   return texts.length > 20 && (texts.length > half * rows || sentences.length > texts.length / 2)
 }

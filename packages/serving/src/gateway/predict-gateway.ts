@@ -18,7 +18,7 @@ import type { PredictAnswer, PredictionLogPort, PredictQuery, PredictService } f
 import type { ScoreWatch } from '../drift/score-watch.ts'
 import type { Shadow } from './shadow.ts'
 import type { Signatures } from './signatures.ts'
-import { buildStrictError, describeChanges } from './warnings.ts'
+import { buildStrictError, describeChanges, isRefusable } from './warnings.ts'
 
 export interface PredictGatewayDeps {
   readonly routes: Pick<ModelRoutes, 'known' | 'routeOf' | 'versionOf'>
@@ -115,7 +115,7 @@ export class PredictGateway implements PredictService {
       const isStrict = query.strict === true || signature.strict === true
       if (isStrict) {
         requireHistograms(chosen.model, signature)
-        this.#warn(chosen.model, given.warnings, isStrict)
+        if (given.warnings?.some(isRefusable)) this.#warn(chosen.model, given.warnings, isStrict)
       }
       const answer = await this.#ask(query, chosen, given, startedAt)
       const { model, predictions } = answer
@@ -141,7 +141,7 @@ export class PredictGateway implements PredictService {
     if (warnings === undefined) return
     for (const code of new Set(warnings.map((each) => each.code)))
       this.#deps.metrics.countWarning(name, version, code)
-    if (isStrict) throw buildStrictError(warnings)
+    if (isStrict && warnings.some(isRefusable)) throw buildStrictError(warnings.filter(isRefusable))
   }
 
   async #choose(query: PredictQuery): Promise<Chosen> {

@@ -13,9 +13,13 @@ export const describeChanges = (changed: readonly string[]): PredictionWarning =
 const expectations = {
   unknown_category: 'a known category',
   missing_input: 'a value',
+  out_of_range: 'a number near those of the training',
   time_zone: 'a time with the kind of offset that training had',
   version_changed: 'the recorded libraries and files',
 } as const
+
+/** Strict callers were answered for far numbers before that warning existed. A declared `min` or `max` refuses them. */
+export const isRefusable = ({ code }: PredictionWarning): boolean => code !== 'out_of_range'
 
 /** The refusal has the form of any other row error, so existing clients can show it. */
 export function buildStrictError(warnings: readonly PredictionWarning[]): AppError {

@@ -2,6 +2,7 @@
 import type { Cell, CheckedRow, PredictionWarning, SignatureColumn } from '@celeriac/contracts'
 import { show } from '@celeriac/dag'
 import { listCategories, type InputHistogram, type WatchedSignature } from '../drift/input-histograms.ts'
+import { findLimits } from '../drift/usual-range.ts'
 
 type Signature = Pick<WatchedSignature, 'inputs' | 'histograms'>
 type InputCode = Exclude<PredictionWarning['code'], 'version_changed'>
@@ -16,6 +17,10 @@ interface Expectation {
   readonly nullTokens: ReadonlySet<Cell> | undefined
   readonly trim: boolean
   readonly isNumber: boolean
+  /** Numbers beyond these get a warning. */
+  readonly low: number
+  readonly high: number
+  readonly range: InputHistogram['range']
   /** As `observed.zone`. Undefined if any time is fine. */
   readonly zone: string | null | undefined
 }
@@ -50,17 +55,18 @@ export function findWarnings(
       if (code === null) continue
       findings ??= new Map()
       const key = 2 * column + Number(code === 'missing_input')
-      if (!findings.has(key) && findings.size < mostWarnings)
-        findings.set(key, { code, expected, rows: [], values: new Set() })
-      const finding = findings.get(key)
-      finding?.rows.push(index)
-      if (finding !== undefined && finding.values.size < mostValues && typeof cell !== 'object')
+      if (!findings.has(key)) findings.set(key, { code, expected, rows: [], values: new Set() })
+      const finding = findings.get(key) as Finding
+      finding.rows.push(index)
+      if (finding.values.size < mostValues && typeof cell !== 'object')
         finding.values.add(typeof cell === 'string' ? cell.slice(0, mostCharacters) : cell)
     }
   }
-  return findings && Array.from(findings.values(), describe)
+  // Far numbers come last, so that they cannot crowd out a warning that `strict` refuses.
+  return findings && [...findings.values()].toSorted((a, b) => isFar(a) - isFar(b)).slice(0, mostWarnings).map(describe)
 }
 
+const isFar = ({ code }: Finding): number => Number(code === 'out_of_range')
 const isNull = (cell: unknown): boolean => cell === null
 const anyOffset = /(?:Z|[+-]\d\d:\d\d)$/
 /** UTC is left out, because the model then sees the clock time as it was written. */
@@ -69,6 +75,10 @@ const shiftingOffset = /[+-](?!00:00)\d\d:\d\d$/
 function judge(cell: CheckedRow[number], expected: Expectation): InputCode | null {
   if (typeof cell === 'object') return cell === null && expected.isComplete ? 'missing_input' : null
   const { categories, zone } = expected
+  if (categories === undefined && expected.isNumber) {
+    const number = typeof cell === 'number' ? cell : Number(cell)
+    return number < expected.low || number > expected.high ? 'out_of_range' : null
+  }
   let value = cell
   if (typeof cell === 'string') {
     if (zone !== undefined)
@@ -88,11 +98,12 @@ function prepare(signature: Signature): readonly Expectation[] {
 }
 
 function buildExpectation(
-  { name, type, required, zone, observed }: SignatureColumn,
+  { name, type, required, min, max, zone, observed }: SignatureColumn,
   histogram: InputHistogram | undefined,
 ): Expectation {
   const categories = observed?.categories ?? (histogram && listCategories(histogram))
   const hadMissing = observed?.missing ?? histogram?.shares.at(-1) !== 0
+  const [low, high] = histogram === undefined ? [-Infinity, Infinity] : findLimits(histogram)
   return {
     name,
     isComplete: !hadMissing && required !== false,
@@ -101,6 +112,9 @@ function buildExpectation(
     nullTokens: histogram?.null_tokens && new Set(histogram.null_tokens),
     trim: histogram?.trim ?? observed?.trim ?? false,
     isNumber: type === 'number',
+    low: min ?? low,
+    high: max ?? high,
+    range: histogram?.range,
     zone: type === 'datetime' && zone === undefined ? observed?.zone : undefined,
   }
 }
@@ -119,6 +133,11 @@ function explain(code: InputCode, expected: Expectation, values: readonly Cell[]
       return expected.isComplete
         ? 'is missing, but training always had it; send a value'
         : 'is missing, and so is every other input; send a value'
+    case 'out_of_range': {
+      const { range } = expected
+      const had = range ? ` of ${Number(range.min.toPrecision(6))} to ${Number(range.max.toPrecision(6))}` : ''
+      return `is ${values.map(show).join(' or ')}, far outside the training range${had}; check its unit`
+    }
     case 'time_zone':
       return expected.zone === null
         ? "has an offset and is converted to UTC, but training had none; leave it out, or declare the input's zone"

@@ -20,7 +20,8 @@ FAULTS = [
     *(("city", value, "unknown_category") for value in ("oslo", "Li ma", "7", "北京")),
     *((name, None, "missing_input") for name in ("city", "size")),
     ("gappy", None, None),
-    ("size", 1e9, None),
+    *(("size", value, "out_of_range") for value in (1e9, 273.4, -4)),
+    ("size", 1.5, None),
 ]
 
 
@@ -52,6 +53,7 @@ def score(workspace, seed, count, encoder):
     for index, row in enumerate(rows):
         name, value, code = rng.choice(FAULTS)
         row[name] = value
+        code = None if code == "out_of_range" and count < 30 else code
         faults += [f"{index} {code} {name}"] if code else []
     params = {"deployment": deployed.out()["uri"], "data_id": upload("new", rows)}
     return {

@@ -50,7 +50,7 @@ def refuse_declared_rules(sidecar: dict[str, Any]) -> None:
         f"inputs.{name}.{rule}"
         for name, rules in (sidecar.get("declared_inputs") or {}).items()
         for rule, value in rules.items()
-        if rule in ("categories", "zone")
+        if rule in ("categories", "min", "max", "zone")
         or (rule, value) in (("nullable", False), ("type", "integer"))
         or (rule == "list" and not isinstance(value, bool))
     ]

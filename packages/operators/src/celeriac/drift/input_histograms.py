@@ -4,6 +4,7 @@ A histogram is {"name", "rows", "shares"} plus "cuts" for numbers or "categories
 per bin, then one for all other values, then one for nulls. `rare` lists the known categories that have no bin. It is
 absent if they cannot all be listed, and unknown categories are then not counted. `null_tokens` and `trim` say how
 text was read in training. `encoded` marks an input that the model treats as categories, and so is not free text.
+`range` has the figures from which `usual_range` finds the numbers that get a warning.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ import pyarrow.compute as pc
 from ..artifacts.model_signature import arrow_type
 from ..tabular.columns import is_numeric
 from .bins import choose_bin_count, choose_cuts, count_bins
+from .usual_range import describe_range
 
 MAX_INPUTS = 200
 MAX_CATEGORIES = 2_000
@@ -36,9 +38,13 @@ def build_input_histograms(
     categorical: Collection[str],
     known_values: KnownValues,
     reading: dict[str, Any] | None = None,
+    figures: Sequence[dict[str, Any]] = (),
 ) -> list[dict[str, Any]]:
-    """Text and booleans always count as categories, and numbers do if they are named in `categorical`."""
-    histograms, room = [], RARE_BYTES
+    """Text and booleans always count as categories, and numbers do if they are named in `categorical`.
+
+    `figures` describe the columns of the table that `rows` are a sample of.
+    """
+    histograms, room, whole = [], RARE_BYTES, {column["name"]: column for column in figures}
     for spec in inputs[:MAX_INPUTS]:
         name, kind = spec["name"], spec["type"]
         values = rows.column(name).drop_null() if spec.get("list") else comparable_values(rows.column(name), kind)
@@ -48,6 +54,7 @@ def build_input_histograms(
         elif kind == "number" and name not in categorical:
             cuts = choose_cuts(values.to_numpy())
             histogram, counts = {"cuts": cuts.tolist()}, count_bins(values.to_numpy(), cuts).tolist()
+            histogram |= describe_range(values.to_numpy(), whole.get(name, {}))
         else:
             frequent = _count_frequent(values)
             histogram, counts = {"categories": list(frequent)}, list(frequent.values())

@@ -14,6 +14,7 @@ from ..artifacts.transforms import encoded_categories
 from ..context import Context
 from ..errors import ArtifactNotFound, InvalidInput, InvalidParams
 from ..transforms import Transform
+from ..transforms.python_step import PythonStep
 from ..validation.upstream import preparing_steps
 from .held_out import score_held_out
 from .input_histograms import MAX_CATEGORIES, MAX_INPUTS, build_input_histograms, comparable_values, note_categories
@@ -84,14 +85,24 @@ def build_input_reference(
                 return None
         return list(known)
 
-    categorical = {*feature_categories(model), *(name for step in chain for name in encoded_categories(step))}
+    categorical, figures = find_categorical(model, chain, types), raw.sidecar["columns"]
     try:
         rows = sampler(raw, list(types)[:MAX_INPUTS], [], ROWS)
         note_categories(inputs[watched:], categorical, known_values, (reading or {}).get("trimmed", []))
-        return build_input_histograms(rows, inputs, categorical, known_values, reading) if watched else []
+        return build_input_histograms(rows, inputs, categorical, known_values, reading, figures) if watched else []
     except (InvalidInput, pa.ArrowInvalid, pa.ArrowNotImplementedError) as error:
         print(f"drift: inputs will not be watched, because the raw table does not fit the signature ({error})")
         return []
+
+
+def find_categorical(model: ModelArtifact, chain: list[Transform], types: dict[str, str]) -> set[str]:
+    """The inputs that are encoded as they come. Text that code replaces, as a date by its weekday, is not."""
+    names = set(feature_categories(model))
+    for step in reversed(chain):
+        if isinstance(step, PythonStep):
+            names -= {name for name in step.outputs if types.get(name) == "string"}
+        names.update(encoded_categories(step))
+    return names
 
 
 def _without_repeated_codes(column: pa.ChunkedArray) -> pa.ChunkedArray:

@@ -23,7 +23,7 @@ from ..storage import storage, uris
 from ..tabular.columns import normalised
 
 ROW_COLUMN = "__celeriac_row"
-_DOUBTS = ("missing_input", "time_zone", "unknown_categories", "version_changed")
+_DOUBTS = ("missing_input", "out_of_range", "time_zone", "unknown_categories", "version_changed")
 
 
 def open_model_port(ctx: Context, port: int) -> ModelPort:

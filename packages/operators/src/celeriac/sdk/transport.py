@@ -133,7 +133,7 @@ class Transport:
 
         headers = {"idempotency-key": _check_header("the idempotency key", key)} if key is not None else {}
         # Without this header, the server reports a waiting operator as running.
-        headers["x-celeriac-api"] = "4"
+        headers["x-celeriac-api"] = "5"
         if self.target.team:
             headers["x-celeriac-team"] = _check_header("the team", self.target.team)
         if origin is not None:

@@ -92,6 +92,10 @@ def _find_fault(spec: dict[str, Any], rules: Mapping[str, Any]) -> str | None:
         return "an input that is left out counts as null; remove required or nullable"
     if any(type_of(each) != kind for each in rules.get("categories", ())):
         return f"its categories must be of the type {kind}" + ("; write them in quotes" if kind == "string" else "")
+    if ("min" in rules or "max" in rules) and kind != "number":
+        return f"only a number has a min or a max, and the model takes a {kind}"
+    if "min" in rules and "max" in rules and rules["min"] > rules["max"]:
+        return f"min {rules['min']} is above max {rules['max']}"
     if "zone" in rules and not _is_zone(rules["zone"]):
         return f'"{rules["zone"]}" is not a time zone; give a name such as Europe/Berlin or UTC'
     if "zone" in rules and kind != "datetime":

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
+from collections.abc import Sequence
 from functools import reduce
 from typing import Any
 
@@ -11,14 +13,19 @@ import pyarrow.compute as pc
 
 from ..artifacts.models import ModelArtifact
 from ..context import Context
+from ..drift.usual_range import find_limits
 from ..errors import InvalidInput
-from ..tabular.columns import is_text
+from ..tabular.columns import is_text, numbers
 from .unknown_categories import SHOWN, UnknownCategories
 
 FEWEST_TEXTS = 20
 SENTENCE_SPACES = 3
+_MOMENT = re.compile(r"\d[-/.]\w+[-/.]\d|\d:\d\d|^(19|20)\d\d\W?[QW]?\d|\w\W+(19|20)\d\d$", re.ASCII)
+_PARSED = re.compile(r"^\W*\d|\d\D+\d|@|://", re.ASCII)
 _MESSAGES = {
-    "missing_input": "inputs that the model relies on are missing: {}. Fill them in, or train on rows with such gaps",
+    "out_of_range": "numbers lie far outside those of the training: {}. Check their unit, or train on such rows",
+    "missing_input": "inputs that the model relies on are missing: {}. They were scored with its fill values, or as gaps. "
+    "Fill them in, or train on rows with such gaps",
     "time_zone": "times differ from the training's in having an offset, and are read in UTC: {}. "
     "Write them as in training, or declare the input's zone",
 }
@@ -27,10 +34,10 @@ _MESSAGES = {
 class InputWarnings:
     """Give it each batch of a version's inputs, and call `report` at the end."""
 
-    def __init__(self, model: ModelArtifact, signature: dict[str, Any]) -> None:
+    def __init__(self, model: ModelArtifact, signature: dict[str, Any], ranges: Sequence[dict[str, Any]] = ()) -> None:
         self.unknown = UnknownCategories(model)
         self._signature = signature
-        self._histograms = {each["name"]: each for each in model.sidecar.get("input_histograms") or []}
+        self._histograms = {each["name"]: each for each in model.sidecar.get("input_histograms") or ranges}
         self._counts: dict[str, Counter[str]] = {code: Counter() for code in _MESSAGES}
 
     def count(self, written: pa.Table, typed: pa.Table) -> None:
@@ -53,6 +60,10 @@ class InputWarnings:
                 cells = cells.cast(pa.float64(), safe=False)
             if known is not None:
                 self.unknown.count_input(name, cells, known)
+            if not is_text(cells.type) and (limits := find_limits(histogram)):
+                values = numbers(cells)  # A declared bound replaces the inferred one.
+                is_far = ((values < limits[0]) & ("min" not in spec)) | ((values > limits[1]) & ("max" not in spec))
+                self._counts["out_of_range"][name] += int(is_far.sum())
             had_missing = observed.get("missing", not histogram or histogram["shares"][-1] > 0)
             is_optional = had_missing or spec.get("required") is False
             self._counts["missing_input"][name] += empty if is_optional else typed.num_rows - len(cells)
@@ -61,26 +72,28 @@ class InputWarnings:
                 self._counts["time_zone"][name] += _count_other_offsets(times, observed["zone"])
 
     def report(self, ctx: Context, rows: int, *, is_held_out: bool = False) -> None:
-        """Raises InvalidInput if there is a finding and the version is strict."""
+        """Raises InvalidInput if there is a finding and the version is strict. A far number is never refused."""
         messages = self.unknown.report(ctx, rows, is_held_out=is_held_out)
         for code, counts in self._counts.items():
             if columns := [f'"{name}" in {count} of {rows} rows' for name, count in counts.most_common() if count]:
                 more = f" and {len(columns) - SHOWN} more columns" if len(columns) > SHOWN else ""
-                messages.append(_MESSAGES[code].format("; ".join(columns[:SHOWN]) + more))
-                ctx.warn(code, messages[-1])
+                ctx.warn(code, message := _MESSAGES[code].format("; ".join(columns[:SHOWN]) + more))
+                messages += [] if code == "out_of_range" else [message]
         if messages and self._signature.get("strict"):
             raise InvalidInput(f"a strict model allows no warnings, but {messages[0]}")
 
 
 def list_categories(histogram: dict[str, Any]) -> list[Any] | None:
-    """Every category that training had. None if there is no such list, or if the values are sentences or ids."""
+    """Every category that training had. None if there is no such list, or if the values are sentences, ids or dates."""
     if "rare" not in histogram:
         return None
     known = [*histogram["categories"], *histogram["rare"]]
     texts = [value for value in known if isinstance(value, str)]
     sentences = sum(text.count(" ") >= SENTENCE_SPACES for text in texts)
     present = (1 - histogram["shares"][-1]) * histogram["rows"]
+    parsed = sum(bool(_MOMENT.search(text) or (len(texts) > FEWEST_TEXTS and _PARSED.search(text))) for text in texts)
     is_free_text = len(texts) > FEWEST_TEXTS and (len(texts) > present / 2 or sentences > len(texts) / 2)
+    is_free_text |= parsed > len(texts) / 2
     return None if is_free_text and not histogram.get("encoded") else known
 
 

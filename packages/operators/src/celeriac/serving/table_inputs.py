@@ -10,16 +10,22 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ..artifacts.lineage import is_held_out
 from ..artifacts.model_signature import arrow_type, describe_list, input_type, spec_type
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..artifacts.transforms import read_transform
+from ..drift.input_histograms import MAX_INPUTS, build_input_histograms
+from ..drift.reference import MIN_ROWS, find_categorical
+from ..drift.score_histogram import ROWS
+from ..drift.spaced_rows import SpacedRows
 from ..errors import ArtifactNotFound, InvalidInput
-from ..tabular.columns import decoded, logical_type, with_columns
+from ..tabular.columns import decoded, logical_type, numbers, with_columns
 from ..tabular.lists import read_lists
 from ..tabular.utc_marks import is_bare_time, was_converted
+from ..transforms import FillMissing
 from ..transforms.python_step import PythonStep
-from .declared_inputs import observe_zones, refuse_local_zone
+from .declared_inputs import observe_gaps, observe_zones, refuse_local_zone
 from .input_warnings import InputWarnings
 from .model_preparation import read_raw_table
 
@@ -32,14 +38,16 @@ class TableInputs:
     def __init__(self, table: TableArtifact, model: ModelArtifact, names: Collection[str]) -> None:
         self._table, self._declared = table, model.sidecar.get("declared_inputs") or {}
         types = {field.name: input_type(logical_type(field.type)) for field in table.schema if field.name in names}
-        accepted = model.sidecar.get("signature") or {"inputs": _describe_times(model, types)}
+        # Rows of the training's own split have its units, and a gap in them is no surprise.
+        facts, ranges = ([], []) if is_held_out(table.sidecar, model.sidecar) else _observe_numbers(model, types)
+        accepted = model.sidecar.get("signature") or {"inputs": [*_describe_times(model, types), *facts]}
         applied = map(read_transform, table.transforms if accepted["inputs"] else ())
         done = {name for each in applied for name in (each.outputs if isinstance(each, PythonStep) else each.columns)}
         self._specs = [spec for spec in accepted["inputs"] if spec["name"] in types and spec["name"] not in done]
         self._watched = [spec for spec in self._specs if types[spec["name"]] == spec_type(spec)]
         bare_times = [field.name for field in table.schema if is_bare_time(field.type)]
         watched = drop_doubted_zones(self._watched, table.sidecar, bare_times)
-        self.warnings = InputWarnings(model, accepted | {"inputs": watched})
+        self.warnings = InputWarnings(model, accepted | {"inputs": watched}, ranges)
 
     def conform(self, batch: pa.Table, first_row: int) -> pa.Table:
         """Applies the declared zones. Raises InvalidInput for a cell that breaks a rule."""
@@ -95,6 +103,24 @@ def _describe_times(model: ModelArtifact, types: dict[str, str]) -> list[dict[st
     return specs
 
 
+def _observe_numbers(model: ModelArtifact, types: dict[str, str]) -> tuple[list[Any], list[Any]]:
+    """The entries and histograms that deploying would give to the numeric inputs, if the model has none yet."""
+    if model.sidecar.get("input_histograms") is None:
+        with contextlib.suppress(ArtifactNotFound, KeyError):
+            raw, chain = read_raw_table(model), list(map(read_transform, model.sidecar.get("transforms") or []))
+            trained = {(field.name, input_type(logical_type(field.type))) for field in raw.schema}
+            encoded = find_categorical(model, chain, types)
+            names = [n for n, kind in types.items() if kind == "number" and (n, kind) in trained and n not in encoded]
+            filled = {name for step in chain if isinstance(step, FillMissing) for name in step.columns}
+            specs = [{"name": name, "type": "number", "nullable": True, "required": name in filled} for name in names]
+            observe_gaps(specs, raw, is_required=False)
+            if not names or raw.rows < MIN_ROWS or raw.content is None:  # A table of Spark may be too large to read.
+                return specs, []
+            rows = SpacedRows()(raw, names[:MAX_INPUTS], [], ROWS)
+            return specs, build_input_histograms(rows, specs, (), lambda _: None, None, raw.sidecar["columns"])
+    return [], []
+
+
 def find_broken_rule(values: pa.ChunkedArray, spec: dict[str, Any]) -> tuple[int, str, str] | None:
     """A row that breaks a rule, with the expected and the found value. `values` have the input's type."""
     if values.null_count and not spec["nullable"]:
@@ -106,17 +132,21 @@ def find_broken_rule(values: pa.ChunkedArray, spec: dict[str, Any]) -> tuple[int
             return row, describe_list(spec), f"a list of {lengths[row]}"
     if items.type == pa.float32():  # A declaration says 0.7 where the column holds 0.699999988.
         items = items.cast(pa.string()).cast(pa.float64())
+    faults = []
     if categories := spec.get("categories"):
         distinct, known = pc.unique(items), {None, *categories}
         is_wrong = pc.is_in(items, distinct.filter(pa.array([v not in known for v in distinct.to_pylist()], "bool")))
-        expected = f"one of {', '.join(map(_quote, categories[:SHOWN]))}{', …' if categories[SHOWN:] else ''}"
+        listed = f"{', '.join(map(_quote, categories[:SHOWN]))}{', …' if categories[SHOWN:] else ''}"
+        faults.append((is_wrong, f"one of {listed}"))
     elif spec.get("integer") and pa.types.is_floating(items.type):
-        is_wrong, expected = pc.not_equal(items, pc.floor(items)), "integer"
-    else:
-        return None
-    if (at := pc.index(is_wrong, True).as_py()) < 0:
-        return None
-    return pc.list_parent_indices(values)[at].as_py() if length else at, expected, _quote(items[at].as_py())
+        faults.append((pc.not_equal(items, pc.floor(items)), "integer"))
+    for rule, is_beyond, words in (("min", pc.less, "at least"), ("max", pc.greater, "at most")):
+        if rule in spec:
+            faults.append((is_beyond(pa.array(numbers(items)), float(spec[rule])), f"{words} {spec[rule]}"))
+    for is_wrong, expected in faults:
+        if (at := pc.index(is_wrong, True).as_py()) >= 0:
+            return pc.list_parent_indices(values)[at].as_py() if length else at, expected, _quote(items[at].as_py())
+    return None
 
 
 def apply_zone(times: pa.ChunkedArray, spec: dict[str, Any], *, is_utc: bool) -> pa.ChunkedArray:

@@ -63,7 +63,7 @@ def from_object(
         classes: The labels, in the order of its probabilities.
         positive: The class whose probability is `predict_probability`.
         sample: Rows as it takes them, if no input of the operator has such rows.
-        inputs: Rules for requests, by column: `required`, `nullable`, `categories`, `zone` and `list`.
+        inputs: Rules for requests, by column: `required`, `nullable`, `categories`, `min`, `max`, `zone` and `list`.
         strict: Refuse a request instead of answering it with warnings.
         list_answers: Keep the lists that it answers as lists in tables and tensors, instead of JSON text.
     """
