@@ -1,7 +1,7 @@
 """Reads from a Python operator's code which columns it may learn from, so that an evaluation can warn of leakage.
 
 The label is known only downstream, and code with side effects cannot be run again to find out. So a column counts if
-`fit` selects it, or if it is selected in a grouping, a cross table or the fit of an estimator.
+`fit` selects it, or if it is selected in a grouping, a window, a cross table or the fit of an estimator.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import contextlib
 import re
 import warnings
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 import pyarrow as pa
@@ -21,9 +21,8 @@ from ..steps.probing import is_passed_on
 from ..steps.source import Source
 
 _LEARNING = {"groupby", "pivot_table", "crosstab", "corrwith", "fit", "fit_transform"}
-_TAKING_NAMES = {"groupby", "pivot_table", "agg", "aggregate", "pop", "get"}
-# A lag looks only at earlier labels, and printed values reach no feature.
-_HARMLESS = {"shift", "print"}
+_LEARNING |= {"rolling", "expanding", "ewm", "shift", "over"}
+_TAKING_NAMES = {"groupby", "pivot_table", "agg", "aggregate", "pop", "get", "col"}
 _MAY_LEARN = re.compile(rf"\b({'|'.join(_LEARNING)})\b")
 
 
@@ -74,7 +73,9 @@ class _Code:
             for definition in defined.pop(names.pop(), []):
                 self._reached.append(definition)
                 names += map(_name_of, ast.walk(definition))
-        self._fits = [n for n in _walk(self._reached) if isinstance(n, ast.FunctionDef) and n.name == "fit"]
+        nodes = [node for each in self._reached for node in ast.walk(each)]
+        self._functions = {node.name: node for node in nodes if isinstance(node, ast.FunctionDef)}
+        self._fits = [node for node in nodes if isinstance(node, ast.FunctionDef) and node.name == "fit"]
 
     def _read(self, module: ast.Module, defined: dict[str, list[ast.AST]]) -> None:
         for statement in module.body:
@@ -96,18 +97,28 @@ class _Code:
 
     def find_learnt(self) -> set[str]:
         learning: list[ast.AST] = [*self._fits]
-        for node in _walk(self._reached):
-            if isinstance(node, ast.Call) and self._learns(node.func):
+        live, moved = list(_walk(self._reached, self._functions)), set[str]()
+        read = _list_read(live)
+        named = _list_read(node for each in self._reached for node in ast.walk(each))
+        lagged: set[ast.AST] = set()
+        for node in live:
+            if isinstance(node, ast.Assign):
+                target, value = node.targets[0], node.value
+                if isinstance(target, ast.Name) and target.id in named - read:
+                    lagged.update(ast.walk(value))  # The variable is only used for a lag.
+                elif isinstance(target, ast.Subscript) and _name_of(getattr(value, "func", None)) == "shift":
+                    moved |= self._resolve(target.slice)  # A later value becomes the label itself.
+            elif isinstance(node, ast.Call) and node not in lagged and self._learns(node.func):
                 learning.append(node)
         found: set[str] = set()
-        for node in _walk(learning):
+        for node in _walk(learning, self._functions):
             if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Load):
                 found.add(node.attr)
             elif isinstance(node, ast.Subscript):
                 found |= self._resolve(node.slice)
             elif isinstance(node, ast.Call) and _name_of(node.func) in _TAKING_NAMES:
                 found.update(*map(self._resolve, [*node.args, *(each.value for each in node.keywords)]))
-        return found
+        return found - moved
 
     def _learns(self, node: ast.AST) -> bool:
         """Whether a chain such as `rows.groupby("city").y.mean` contains a learning call."""
@@ -132,10 +143,30 @@ def _name_of(node: ast.AST | None) -> str:
     return node.id if isinstance(node, ast.Name) else node.attr if isinstance(node, ast.Attribute) else ""
 
 
-def _walk(roots: Iterable[ast.AST]) -> Iterator[ast.AST]:
+def _list_read(nodes: Iterable[ast.AST]) -> set[str]:
+    return {node.id for node in nodes if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load)}
+
+
+def _is_harmless(call: ast.Call, functions: Mapping[str, ast.FunctionDef]) -> bool:
+    """A lag looks only at earlier labels, and printed values reach no feature."""
+    name, given = _name_of(call.func), list(call.args)
+    options = {each.arg: each.value for each in call.keywords}
+    if name in ("transform", "apply", "pipe") and given:
+        function = functions.get(_name_of(given[0]), given[0])
+        if isinstance(function, (ast.Lambda, ast.FunctionDef)) and function.args.args:
+            others = {key: each for key, each in functions.items() if each is not function}
+            return function.args.args[0].arg in _list_read(ast.walk(function)) - _list_read(_walk([function], others))
+        name = "shift" if getattr(given.pop(0), "value", None) == "shift" else name
+    if name == "shift":
+        periods = given[0] if given else options.get("periods", options.get("n"))
+        return not isinstance(periods, ast.UnaryOp) and getattr(periods, "value", None) != 0
+    return name == "print" or (name == "rolling" and getattr(options.get("closed"), "value", "") in ("left", "neither"))
+
+
+def _walk(roots: Iterable[ast.AST], functions: Mapping[str, ast.FunctionDef]) -> Iterator[ast.AST]:
     waiting = list(roots)
     while waiting:
         node = waiting.pop()
-        if not (isinstance(node, ast.Call) and _name_of(node.func) in _HARMLESS):
+        if not (isinstance(node, ast.Call) and _is_harmless(node, functions)):
             yield node
             waiting += ast.iter_child_nodes(node)
