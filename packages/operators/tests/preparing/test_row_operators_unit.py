@@ -38,6 +38,25 @@ def test_filter(workspace: Workspace, params: dict[str, Any], query: str) -> Non
     assert 0 < result.metrics["rows_dropped"] < len(credit())
 
 
+@pytest.mark.parametrize(
+    ("params", "kept", "lost"),
+    [
+        (where(("note", "!=", "a")), [2], 2),
+        (where(("note", "not_in", ["a"]), ("n", "<", 3)), [2], 1),
+        (where(("note", "!=", "a"), ("n", "=", 1), match="any"), [1, 2], 1),
+        (where(("note", "!=", "a"), ("note", "present", None)), [2], 0),
+        (where(("note", "=", "b")), [2], 0),
+        (where(("note", "not_in", ["a"]), keep_missing=True), [1, 2, 3], 0),
+    ],
+)
+def test_a_negated_condition_counts_or_keeps_gaps(workspace, params, kept, lost):
+    result = workspace.run(
+        "algo_local_filter", params, workspace.table({"n": range(4), "note": ["a", None, "b", None]})
+    )
+    assert result.columns()["n"] == kept
+    assert [each["message"][:6] for each in result.raw.get("warnings", [])] == [f"{lost} of 4"] * bool(lost)
+
+
 @pytest.mark.parametrize("how", ["inner", "left", "right", "full", "semi", "anti"])
 def test_join(workspace: Workspace, how: str) -> None:
     left, right = (part[["age", "y"]][:40].reset_index(names="row") for part in parts())

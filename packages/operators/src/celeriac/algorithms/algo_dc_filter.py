@@ -8,13 +8,14 @@ import pyarrow as pa
 
 from ..artifacts.views import Filter
 from ..context import Context
+from ..runtime.compat import zip
 from ..spark.columns import column, literal, shape
 from ..spark.lazy import F
 from ..spark.tables import read_table
 from ..spark.view_writer import write_step
 from ..spark.views import TEXT_TESTS, compare, keep_rows
 from ..tabular.columns import is_text, logical_type, require
-from .algo_local_filter import operand
+from .algo_local_filter import NEGATIONS, list_doubted, operand, warn_of_missing
 
 if TYPE_CHECKING:
     from pyspark.sql import Column
@@ -25,7 +26,15 @@ def run(ctx: Context) -> None:
     empty = shape(frame)
     require(empty, [each["column"] for each in conditions])
     met = [is_met(ctx, empty.field(each["column"]), each["op"], each.get("value")) for each in conditions]
-    rows = write_step(ctx, keep_rows(frame, met, match), Filter(conditions, match))
+    lenient = [
+        (test | column(each["column"]).isNull()) if each["op"] in NEGATIONS else test
+        for test, each in zip(met, conditions, strict=True)
+    ]
+    if ctx.params["keep_missing"]:  # The steps of a view have no such condition.
+        rows = write_step(ctx, keep_rows(frame, lenient, match), None)
+    else:
+        rows = write_step(ctx, keep_rows(frame, met, match), Filter(conditions, match))
+        warn_of_missing(ctx, keep_rows(frame, lenient, match).count() - rows if list_doubted(ctx) else 0)
     ctx.metric("rows", rows)
     ctx.metric("rows_dropped", ctx.table(0).rows - rows)
 
