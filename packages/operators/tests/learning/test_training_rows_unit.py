@@ -38,6 +38,17 @@ def test_rows_without_a_label_are_left_out_and_counted(
     assert model.raw["warnings"][0]["message"] == 'Left out 2 of 62 rows because "y" has no value there.'
 
 
+def test_one_training_warns_once_of_rows_without_a_label(workspace):
+    table = workspace.table({"x": X * 2, "y": Y + [None] * len(Y)})
+    parts = workspace.run("algo_local_split_data", {"ext1": 0.5}, table)
+    model = workspace.run("algo_local_model_linear", {"y_col": "y"}, parts.out(0))
+    scored = workspace.run("algo_local_model_predict", {}, parts.out(1), model.out())
+    report = workspace.run("algo_local_model_eval", {"y_col": "y"}, scored.out())
+    codes = [each["code"] for result in (model, report) for each in result.raw.get("warnings", [])]
+    assert codes.count("rows_without_label") == 1
+    assert model.metrics["rows_without_label"] + report.metrics["rows_without_label"] == len(Y)
+
+
 @pytest.mark.parametrize("step", ["binning", "target_encode"])
 def test_a_supervised_step_learns_from_the_labelled_rows_and_keeps_the_others(workspace: Workspace, step: str) -> None:
     def encode(shops: list[str], y: list[int | None]) -> list[float]:

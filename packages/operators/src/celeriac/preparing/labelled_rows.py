@@ -8,6 +8,7 @@ from contextlib import suppress
 import pyarrow as pa
 
 from ..artifacts.ancestry import trace_ancestors
+from ..artifacts.lineage import is_held_out
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
 from ..errors import ArtifactNotFound
@@ -49,8 +50,19 @@ def count_unlabelled(ctx: Context, source: TableArtifact) -> int:
     if isinstance(source, LabelledRows) or missing in (0, source.rows):
         return 0
     ctx.metric("rows_without_label", missing)
-    ctx.warn("rows_without_label", f'Left out {missing} of {source.rows} rows because "{target}" has no value there.')
+    if not _has_trainer_warned(source, target):
+        message = f'Left out {missing} of {source.rows} rows because "{target}" has no value there.'
+        ctx.warn("rows_without_label", message)
     return missing
+
+
+def _has_trainer_warned(scored: TableArtifact, target: object) -> bool:
+    """Whether these are held-out rows, and the other part of their table lacked labels too."""
+    with suppress(ArtifactNotFound, KeyError):
+        model = read_sidecar(scored.sidecar["model"])
+        gappy = [column["name"] for column in read_sidecar(model["fitted_on"])["columns"] if column["nulls"]]
+        return "imported" not in model and target in gappy and is_held_out(scored.sidecar, model)
+    return False
 
 
 def with_label(table: pa.Table, target: str | None) -> pa.Table:
