@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pickle
+
 import pytest
 
 from celeriac.errors import InvalidParams
@@ -74,6 +76,31 @@ def test_a_version_is_held_if_its_trainer_rewrites_a_feature(workspace, line, st
     assert (version["serving_check"]["status"], version["alias"]) == (status, alias)
     (finding,) = version["serving_check"]["findings"]
     assert f'line {RETURN_LINE} changes "visits"' in finding["message"]
+
+
+@pytest.mark.parametrize(
+    ("made", "is_changed"),
+    [
+        ("X = rows[NUMBERS]; X = (X - X.mean()) / X.std()", True),
+        ("rows[NUMBERS] = np.sqrt(rows[NUMBERS]); X = rows[NUMBERS]", True),
+        ("X = rows[NUMBERS].replace({'visits': {8: 0, 7: 1}}).sample(frac=0.8, random_state=0) * [1, 30]", True),
+        ("X = rows[NUMBERS].astype('float32').sample(frac=0.8, random_state=0)", False),
+        ("X = rows[NUMBERS]; doubled, summary, shuffled = X * 2, X.describe(), X[::-1].reset_index(drop=True)", False),
+    ],
+)
+@pytest.mark.parametrize("fit", ["Ridge().fit(X, rows.cost[X.index])", "LinearSVC().fit(X, rows.y[X.index])"])
+def test_a_changed_feature_is_found_from_the_rows(workspace, made, is_changed, fit):
+    code = f"{PRELUDE}def train(rows):\n    {made}\n    return {fit}\n"
+    trained = train(workspace, None, code=code, target="cost" if "cost" in fit else "y")
+    assert any(doubt.get("is_rewritten") for doubt in trained.sidecar()["doubts"]) == is_changed
+    assert ("feature_changed" in list_warnings(trained)) == is_changed
+
+
+def test_a_refused_model_is_kept_as_a_file(workspace, tmp_path):
+    with pytest.raises(InvalidParams, match=r'comes alone.*kept as "refused-model\.pkl"'):
+        train(workspace, "Own(lambda f: f.amount - f.amount.mean(), learnt=7)", target="cost")
+    [file] = tmp_path.rglob("*.tracking/*/file-*")
+    assert pickle.loads(file.read_bytes()).learnt == 7
 
 
 @pytest.mark.parametrize(

@@ -36,6 +36,7 @@ from ..tabular.columns import logical_type
 from .csv_types import warn_of_lost_types
 from .frame_inputs import choose_notes
 from .mlflow_output import import_folder
+from .refused_model import keeping_refused
 
 OFFERED_ROWS = 2_000
 OFFERED_CELLS = 1_000_000
@@ -49,7 +50,10 @@ def write_model(
 ) -> None:
     """Raises InvalidParams or InvalidInput with the user's line."""
     offers = _draw_offers(ctx, source)
-    with tempfile.TemporaryDirectory(prefix="celeriac-model-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as scratch:
+    with (
+        tempfile.TemporaryDirectory(prefix="celeriac-model-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as scratch,
+        keeping_refused(ctx, Path(scratch, "model")),
+    ):
         file, params = Path(scratch, "model"), ctx.params
         is_script, as_lists = bool(params.get("script")), bool(params.get("list_answers"))
         request = Request(
@@ -69,7 +73,7 @@ def write_model(
                 feature["nullable"] = feature["name"] in nullable
             if returned.given.inputs or returned.given.strict:
                 model.sidecar |= _declare(ctx, model, offer, returned.given)
-        model.sidecar["doubts"] = doubts = _list_doubts(ctx, offer, source, model.features)
+        model.sidecar["doubts"] = doubts = _list_doubts(ctx, offer, source, model.features, returned.change)
         if not doubts and "poor_fit" in returned.warnings:
             doubts.append(Doubt(message=returned.warnings["poor_fit"]))
         if is_script and offer.port is not None:
@@ -90,11 +94,12 @@ def _declare(ctx: Context, model: ImportedModel, offer: Offer, given: DescribedM
     return {"signature": accepted, "declared_inputs": declared}
 
 
-def _list_doubts(ctx: Context, offer: Offer, source: Source, features: list[str]) -> list[Doubt]:
+def _list_doubts(ctx: Context, offer: Offer, source: Source, features: list[str], seen: Doubt | None) -> list[Doubt]:
     """The serving check cannot see these, because the DAG's own scores skip the same changes as a request."""
     wired = [port for port in ctx.ports("inputs") if ctx.has_input(port["index"])]
     if offer.port is not None:
-        if change := find_changed_feature(source, features, is_script=bool(ctx.params.get("script"))):
+        written = find_changed_feature(source, features, is_script=bool(ctx.params.get("script")))
+        if change := written if written and written["is_rewritten"] else seen or written:
             ctx.warn("feature_changed", change["message"])
             return [change]
     elif any(port["type"] == "Table" and ctx.table(port["index"]).transforms for port in wired):

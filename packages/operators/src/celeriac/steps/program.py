@@ -7,7 +7,9 @@ import functools
 import inspect
 import pickle
 import re
+import sys
 from collections.abc import Callable, Iterator
+from types import FrameType
 from typing import Any, NoReturn, get_args
 
 import pyarrow as pa
@@ -60,6 +62,7 @@ class Program:
         self._state: Any = None
         self._ports: list[tuple[str, str]] = []
         self._has_read_times = False
+        self._calls: list[FrameType] = []
         self._callable = self._load_callable()
         self._scope = Scope(source, self._modules, self._callable, self._is_pandas)
         if state is not None:
@@ -67,6 +70,7 @@ class Program:
                 self._state = load_pickle(state)
 
     def close(self) -> None:
+        self._calls.clear()
         self._modules.close()
 
     def has_fit(self) -> bool:
@@ -95,7 +99,7 @@ class Program:
         ctx = StepContext(is_dry_run=is_dry_run, connections=connections, channel=channel, **facts or {})
         self._ports = outputs
         ctx.recorder.name_file = self._modules.name_file
-        with self._running(), pickle_as_script():
+        with self._running(), pickle_as_script(), self._keeping_variables():
             returned = split_returned(self._call(values, ctx), outputs)
             note_outputs(returned, outputs, ctx.recorder)
         values.clear()
@@ -114,7 +118,8 @@ class Program:
         """Calls `visit` in this process with the object that `run` got for a Model output."""
         with self._running():
             place = locate_return(self._callable, self._modules.name_file) or self._entry
-            return visit(self._scope.models.pop(port), place, self._modules, request)
+            variables = self._calls[0].f_locals if self._calls else {}
+            return visit(self._scope.models.pop(port), place, self._modules, request, variables)
 
     def refuse_output(self, port: str, reason: str) -> NoReturn:
         place = locate_return(self._callable, self._modules.name_file) or self._entry
@@ -193,6 +198,24 @@ class Program:
     def _pack(self, value: object, port: str, inputs: list[Packed]) -> Packed:
         table = flatten(value, port, inputs, is_pandas=self._is_pandas)
         return Packed(table, take_notes(value, port, table, is_pandas=self._is_pandas))
+
+    @contextlib.contextmanager
+    def _keeping_variables(self) -> Iterator[None]:
+        """Keeps a trainer's stack frame, whose tables show what it has changed. The hook ends at that first call."""
+        code, earlier = getattr(inspect.unwrap(self._callable), "__code__", None), sys.getprofile()
+
+        def catch(frame: FrameType, _event: str, _value: object) -> None:
+            if frame.f_code is code:
+                sys.setprofile(None)
+                self._calls.append(frame)
+
+        if is_hooked := bool(code) and earlier is None and any(kind == "Model" for _, kind in self._ports):
+            sys.setprofile(catch)
+        try:
+            yield
+        finally:
+            if is_hooked:
+                sys.setprofile(None)
 
     @contextlib.contextmanager
     def _running(self) -> Iterator[None]:

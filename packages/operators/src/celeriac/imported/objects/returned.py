@@ -5,8 +5,9 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
+import sys
 import tarfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -14,12 +15,14 @@ from typing import Any, NamedTuple
 from ...errors import InvalidInput, InvalidParams
 from ...steps.failures import format_user_traceback
 from ...steps.models import DescribedModel, Model, UnusableModel
-from ...steps.modules import UserModules
+from ...steps.modules import PACKAGE, UserModules
 from ...steps.source import Source
 from ...storage.folders import Limits, list_entries
 from ..archives import MOST_BYTES, MOST_ENTRIES
 from ..pyfunc.values import plain
 from .archive import build_archive, pickle_model, write_archive
+from .changed_features import Doubt
+from .changed_rows import compare_variables
 from .description import examine, require_predict
 from .features import Offer
 
@@ -40,6 +43,7 @@ class Returned(NamedTuple):
     given: DescribedModel  # Without the object.
     offer: Offer | None  # None for a saved model.
     warnings: dict[str, str]
+    change: Doubt | None = None
 
     @contextlib.contextmanager
     def locating_errors(self) -> Iterator[None]:
@@ -51,8 +55,10 @@ class Returned(NamedTuple):
             raise located from None
 
 
-def store_returned(value: Any, place: str, modules: UserModules, request: Request) -> Returned:
-    """`place` is the user's line that has returned `value`."""
+def store_returned(
+    value: Any, place: str, modules: UserModules, request: Request, variables: Mapping[str, Any] | None = None
+) -> Returned:
+    """`place` is the user's line that has returned `value`. A refused object is left in the file as a plain pickle."""
     given = value if isinstance(value, DescribedModel) else DescribedModel(value)
     given = replace(given, target=given.target or request.target)
     portable = replace(given, model=None, sample=None, classes=plain(given.classes), positive=plain(given.positive))
@@ -66,12 +72,13 @@ def store_returned(value: Any, place: str, modules: UserModules, request: Reques
             return returned
         if isinstance(given.model, Model):
             raise UnusableModel("a Model input cannot be returned as it is; return model.unwrap()")
-        require_predict(given.model)
-        # This comes first, because `predict` may open what cannot be stored.
-        pickled = pickle_model(given.model)
         try:
+            require_predict(given.model)
+            # This comes first, because `predict` may open what cannot be stored.
+            pickled = pickle_model(given.model)
             examined = examine(given, request.offers)
         except UnusableModel as error:
+            _write_pickle(given.model, request.file)
             error.user_traceback = format_user_traceback(error.__cause__, modules.name_file) if error.__cause__ else ""
             raise
     archive = build_archive(
@@ -81,7 +88,21 @@ def store_returned(value: Any, place: str, modules: UserModules, request: Reques
     with Path(request.file).open("wb") as file:
         write_archive(file, archive)
     warnings = {code: f"{place}: {text}" for code, text in examined.warnings.items()}
-    return returned._replace(offer=examined.offer, warnings=warnings)
+    change = compare_variables(given.model, examined, variables or {})
+    return returned._replace(offer=examined.offer, warnings=warnings, change=change)
+
+
+def _write_pickle(model: Any, file: str) -> None:
+    """The user's classes are stored with their code, because their module has a name that only a step knows."""
+    import cloudpickle
+
+    own = [module for name, module in list(sys.modules.items()) if name.partition(".")[0] == PACKAGE]
+    with contextlib.suppress(Exception), contextlib.ExitStack() as stack:
+        for module in own:
+            cloudpickle.register_pickle_by_value(module)
+            stack.callback(cloudpickle.unregister_pickle_by_value, module)
+        if model is not None:
+            Path(file).write_bytes(cloudpickle.dumps(model))
 
 
 def _pack_folder(folder: Path, file: str) -> None:
