@@ -56,8 +56,8 @@ export function planPreparation(
     })
   }
   // A missing category is not filled: that it is missing often tells something, and it gets the row of zeros.
-  if (takesNumbers && numbers.some(({ nulls }) => nulls !== 0))
-    add('fill_missing', allBut([...untouched, ...categories, ...texts]))
+  // Complete numbers get their fill values too, or one gap in a later file would refuse all its rows.
+  if (takesNumbers && numbers.length > 0) add('fill_missing', allBut([...untouched, ...categories, ...texts]))
   // Scaling comes before encoding, so that a rare category does not become a huge number.
   if (takes === 'scaled' && numbers.length > 0) add('standardize', allBut(untouched))
   if (takesNumbers && categories.length > 0)

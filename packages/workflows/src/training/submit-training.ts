@@ -51,7 +51,16 @@ export async function submitTraining(
   const document = isNamed ? made : { ...made, name: addTeamSuffix(made.name, deps.teamGuard) }
   const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
   const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
-  const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
+  const submitted = { document, warnings, model: null, idempotencyKey, submittedBy }
+  const task = await submitDocument(submitted, deps).catch((error: unknown) => {
+    // Release 0.5 had no step for complete numbers. A used key, a schedule or an approval still means that version.
+    const { complete, ...rest } = training
+    if (!complete || !isAppError(error) || !/^CONFLICT_|^AUTH_FORBIDDEN$/.test(error.code)) throw error
+    const transforms = rest.transforms.filter(({ type }) => type !== 'fill_missing')
+    const former = { ...trainDocument({ ...rest, transforms }, deps.algorithms), name: document.name }
+    const hash = hashOf(dumpDagDocument(plainDocument(former, deps.algorithms, { hasCoordinates: true })))
+    return submitDocument({ ...submitted, hash }, deps)
+  })
   const sample = dataset && training.target !== null ? await sampleOf(dataset).catch(() => null) : null
   const saved = {
     ...training,
@@ -105,6 +114,8 @@ export const trainingInvalid = (problems: readonly ProblemView[]): AppError =>
 
 interface Submitted extends Requester {
   readonly document: MadeDocument
+  /** Of the document that an earlier release made of this request. */
+  readonly hash?: string
   readonly warnings: readonly ProblemView[]
   readonly model: SubmittedTaskView['model']
 }
@@ -117,10 +128,10 @@ export function registerMadeDocument(
   document: MadeDocument,
   deps: SubmissionDeps,
   author?: string,
+  formerContentHash = hashOf(dumpDagDocument(document)),
 ): Promise<RegisteredDocument> {
   const plain = dumpDagDocument(plainDocument(document, deps.algorithms, { hasCoordinates: true }))
   const source = document.edition === undefined ? plain : escapeReferences(plain)
-  const formerContentHash = hashOf(dumpDagDocument(document))
   return registerDocument(source, undefined, deps, {
     isMade: true,
     formerContentHash,
@@ -130,10 +141,10 @@ export function registerMadeDocument(
 
 /** Registers a document that was made here and runs it, as if it had been sent. */
 export async function submitDocument(
-  { document, warnings, model, ...requester }: Submitted,
+  { document, hash, warnings, model, ...requester }: Submitted,
   deps: SubmissionDeps,
 ): Promise<SubmittedTaskView> {
-  const { version, warnings: more } = await registerMadeDocument(document, deps, requester.submittedBy)
+  const { version, warnings: more } = await registerMadeDocument(document, deps, requester.submittedBy, hash)
   // The document is the request: the same key with another one is a mistake of the caller.
   const { head, isNew } = await submitRun({ dag: version, isVersionExplicit: true, ...requester }, deps)
   const run = await deps.store.findRun(head.id)

@@ -83,7 +83,7 @@ test.each([
   ['model_forest', {}, ['date_parts', 'fill_missing', 'one_hot']],
   ['model_hist_gbdt', {}, ['date_parts']],
   ['model_scorecard', {}, ['date_parts', 'binning']],
-  ['model_knn', { features: ['paid'] }, ['standardize']],
+  ['model_knn', { features: ['paid'] }, ['fill_missing', 'standardize']],
   ['model_2c_l', { features: ['note', 'code'] }, ['one_hot', 'tfidf']],
   ['model_2c_l', { transforms: [] }, []],
   ['kmeans', { target: undefined }, ['fill_missing', 'standardize']],
@@ -95,6 +95,12 @@ test.each([
   ],
 ])('%s with %j gets %j', async (name, given, steps) => {
   expect((await prepare({ algorithm: `algo_local_${name}`, ...given })).steps).toEqual(steps)
+})
+
+test('complete numbers get fill values, and a request must still name them', async () => {
+  const { steps, params } = await prepare({ features: ['paid', 'city'], deploy: { name: 'm' } })
+  expect(steps).toContain('fill_missing')
+  expect(params['deploy']!['inputs']).toEqual({ paid: { required: true } })
 })
 
 test('a scorecard leaves out what has too many values for bins', async () => {
@@ -121,7 +127,7 @@ test('numbers without gaps reach a logistic regression as they are, unless auto 
     warnings: [{ code: 'not_scaled' }],
   })
   expect(await prepare({ features: ['paid'], transforms: 'auto' })).toMatchObject({
-    steps: ['standardize'],
+    steps: ['fill_missing', 'standardize'],
     warnings: [],
   })
 })

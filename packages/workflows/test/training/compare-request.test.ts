@@ -36,10 +36,13 @@ function check(given: object) {
 
 test.each([
   [['hist_gbdt', 'lightgbm'], []],
-  [['hist_gbdt', 'random_forest'], ['one_hot']],
+  [
+    ['hist_gbdt', 'random_forest'],
+    ['fill_missing', 'one_hot'],
+  ],
   [
     ['hist_gbdt', 'knn'],
-    ['standardize', 'one_hot'],
+    ['fill_missing', 'standardize', 'one_hot'],
   ],
 ])('%j is prepared for its strictest trainer, and deploys one version', async (algorithm, steps) => {
   const checked = check({ algorithm, deploy: { name: 'late' } })
