@@ -1,4 +1,5 @@
 import { findIndexColumns, type DatasetPreviewView } from '@celeriac/contracts/http'
+import { withKinds } from '@celeriac/dag'
 import { isRowNumber } from '../training/training.ts'
 import type { TemplateChoice, TemplateId } from './templates.ts'
 
@@ -14,8 +15,12 @@ const isDate = ({ type }: Column): boolean => type === 'date' || type === 'datet
 const isClass = (column: Column): boolean =>
   !isDate(column) && column.type !== 'number' && column.distinct <= mostClasses
 
-function listCandidates({ columns }: Sample): readonly Column[] {
-  const indexes = findIndexColumns(columns)
+/** The same rule as that of a training request, so also a number such as `EmployeeID`. */
+export const listIds = (sample: Sample): readonly string[] =>
+  withKinds(sample.columns, null, sample).flatMap(({ name, kind }) => (kind === 'id' ? [name] : []))
+
+function listCandidates({ columns }: Sample, ids: readonly string[] = []): readonly Column[] {
+  const indexes = [...findIndexColumns(columns), ...ids]
   return columns.filter(({ name, distinct }) => distinct > 1 && !isRowNumber(name) && !indexes.includes(name))
 }
 
@@ -27,7 +32,7 @@ export const listLabels = (template: TemplateId, sample: Sample): readonly Colum
 
 /** The columns to learn from, without ids, dates, constants and free text. */
 export const listFeatures = (sample: Sample, label: string): TemplateChoice['features'] =>
-  listCandidates(sample)
+  listCandidates(sample, listIds(sample))
     .filter((column) => column.name !== label && !isDate(column))
     .filter(
       ({ type, distinct, nulls }) =>

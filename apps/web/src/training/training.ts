@@ -23,6 +23,8 @@ export interface TrainingChoice {
   readonly target: string | null
   /** The outcome that matters, if the target has two. */
   readonly positive?: string | undefined
+  /** The columns that the data set's first rows show to be ids. They are features only if picked by hand. */
+  readonly ids?: readonly string[]
   /** Null: those that {@link usualFeatures} finds. */
   readonly features: readonly string[] | null
   /** `auto`: the server chooses by the types of the columns. Else only what was changed by hand. */
@@ -91,16 +93,17 @@ export function usualPreparations(
 
 /** The group column is never a feature, and the time column only if it was picked by hand. */
 export function chosenFeatures(
-  { features, target, holdOut }: TrainingChoice,
+  { features, target, holdOut, ids = [] }: TrainingChoice,
   columns: readonly Column[],
   supervised: boolean,
 ): readonly string[] {
   const label = supervised ? target : null
   const present = new Set(columns.map(({ name }) => name))
+  const apart = [holdOut?.column, ...ids]
   const picked = features?.filter((name) => present.has(name)) ?? []
   // A selection that shares no column with the data set was made for another kind of table.
   if (features === null || (features.length > 0 && picked.length === 0))
-    return usualFeatures(columns, label, supervised).filter((name) => name !== holdOut?.column)
+    return usualFeatures(columns, label, supervised).filter((name) => !apart.includes(name))
   return picked.filter((name) => name !== label && !(holdOut?.by === 'group_col' && name === holdOut.column))
 }
 

@@ -51,6 +51,12 @@ it('makes a sensible request of a choice of nothing but the data', () => {
   })
 })
 
+it('leaves ids out unless they are picked', () => {
+  const withIds = { ...choice, ids: ['age'] }
+  expect(trainBody(withIds, dataset, trees).features).toEqual(['city'])
+  expect(trainBody({ ...withIds, features: ['age'] }, dataset, trees).features).toEqual(['age'])
+})
+
 it('leaves the preparation to the server when asked to', () => {
   expect(trainBody({ ...choice, prepare: 'auto' }, dataset, trees).transforms).toBe('auto')
 })

@@ -18,6 +18,7 @@ const sample = {
   sampled_rows: 1_000,
   columns: [
     column('id', 'integer', 1_000),
+    column('EmployeeID', 'integer', 1_000),
     column('customer', 'string', 900),
     column('day', 'date', 10),
     column('country', 'string', 1),
@@ -30,7 +31,7 @@ const namesOf = (columns: readonly { name: string }[]): string[] => columns.map(
 
 test('templates offer the labels that they can predict, and leave out ids, dates and constants', () => {
   expect(namesOf(listLabels('classify', sample))).toEqual(['the "plan"', 'left'])
-  expect(namesOf(listLabels('regress', sample))).toEqual(['amount', 'left'])
+  expect(namesOf(listLabels('regress', sample))).toEqual(['EmployeeID', 'amount', 'left'])
   expect(namesOf(listFeatures(sample, 'left'))).toEqual(['the "plan"', 'amount'])
 })
 

@@ -87,8 +87,8 @@ export function TrainForm({ ref, dataset: id, onDataset, onStarted }: TrainFormP
     // What the server said was about the request before.
     if (train.isError) train.reset()
   }
-  const { outcomes, positive, isLoading } = useOutcome(choice, dataset)
-  const chosen = { ...(dataset === undefined ? choice : withoutStaleColumns(choice, dataset)), positive }
+  const { outcomes, positive, ids, isLoading } = useOutcome(choice, dataset)
+  const chosen = { ...(dataset === undefined ? choice : withoutStaleColumns(choice, dataset)), positive, ids }
   const lacksTarget = manifest !== undefined && isSupervised(manifest) && chosen.target === null
   const isReady =
     !lacksTarget &&

@@ -3,12 +3,14 @@ import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { previewRows } from '../../datasets/dataset-preview.ts'
 import { modelLines } from '../../models/model-lines.ts'
+import { listIds } from '../../templates/template-columns.ts'
 import type { TrainingChoice } from '../../training/training.ts'
 
 export interface OutcomeChoice {
   readonly outcomes: readonly Outcome[]
   /** The user's choice, else that of the model's serving version, else the rarer label. */
   readonly positive: string | undefined
+  readonly ids: readonly string[]
   readonly isLoading: boolean
 }
 
@@ -26,5 +28,6 @@ export function useOutcome(choice: TrainingChoice, dataset: DatasetView | undefi
     outcomes.find(({ label }) => label === choice.positive) ??
     findKeptOutcome(outcomes, served?.deployment) ??
     outcomes[0]
-  return { outcomes, positive: chosen?.label, isLoading: sample.isLoading || versions.isLoading }
+  const ids = sample.data === undefined ? [] : listIds(sample.data)
+  return { outcomes, ids, positive: chosen?.label, isLoading: sample.isLoading || versions.isLoading }
 }
