@@ -50,6 +50,13 @@ def test_zoned_times_keep_their_instant(db):
     assert str(row["clock"]).lstrip("0") == "1:02:03.000004"
 
 
+def test_times_that_had_offsets_get_a_zone_in_a_new_table(db, workspace):
+    dataset = workspace.dataset("times", "at\n2026-03-01T04:00:00+01:00\n")
+    db.write(workspace.run("algo_local_read_file", {"data_id": dataset}).out())
+    at = datetime(2026, 3, 1, 3, tzinfo=None if db.kind == "mysql" else UTC)
+    assert db.read("SELECT * FROM t").columns() == {"at": [at]}
+
+
 @only("postgresql")
 def test_text_fills_columns_of_other_types(db):
     db.sql("CREATE TABLE t (doc jsonb, uid uuid, tags int[], at timestamptz, free numeric, x float8)")

@@ -33,6 +33,7 @@ from ..serving.written_numbers import WrittenNumbers
 from ..storage import references, uris
 from ..tabular.columns import is_numeric, logical_type, numbers, refuse, with_column, with_columns
 from ..tabular.reading import NULL_TOKENS, has_offsets
+from ..tabular.utc_marks import add_zones
 from .algo_local_model_2c_eval import threshold_fact
 
 MAX_PROBLEMS = 20
@@ -67,6 +68,7 @@ def run(ctx: Context) -> None:
             part = written_numbers.respell(raw)
             with_nulls.update(spec["name"] for spec in inputs if part.column(spec["name"]).null_count)
             beside = raw.select(kept) if source.is_parquet else inference.apply(raw)
+            beside = beside.cast(add_zones(beside.schema, {"utc_columns": inference.utc_columns}))
             beside = beside.rename_columns([source.written_names[name] for name in kept])
             written = with_columns(part, restore_offsets(part, watched, source.marks))
             cells = typed(source, deployment, written)

@@ -29,6 +29,7 @@ from ..tabular.reading import (
     CsvOptions,
     blank_lines,
     convert,
+    has_offsets,
     header_names,
     sniff_delimiter,
     without_tokens,
@@ -170,8 +171,11 @@ class TypeInference:
         self._source, self._names, self._texts = source, names, set(texts)
         self._candidates = {name: list(ARROW_TYPES) for name in names if name not in source.types}
         self._first: dict[str, pa.Array] = {}
+        self.utc_columns: set[str] = set(source.marks.get("utc_columns", ()))
 
     def add(self, table: pa.Table) -> None:
+        times = [name for name in self._names if self._source.types.get(name, "datetime") == "datetime"]
+        self.utc_columns.update(name for name in times if has_offsets(table.column(name)))
         for name, candidates in self._candidates.items():
             cells = without_tokens(table.column(name), self._source.null_tokens).drop_null()
             if len(cells) == 0:

@@ -51,6 +51,8 @@ class Column(NamedTuple):
 
     @property
     def text(self) -> str:
+        if self.kind == "timestamp" and self.type.tz:  # The file may store it without its zone.
+            return rf"regexp_replace({self.value}::VARCHAR, ':[\d.]+$', '\0+00')"
         return f"to_json({self.value})::VARCHAR" if self.kind == "nested" else f"{self.value}::VARCHAR"
 
     @property

@@ -15,7 +15,7 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from ..artifacts.tables import materialize
+from ..artifacts.tables import materialize, read_sidecar
 from ..errors import ArtifactNotFound, InvalidParams, OperatorError
 from ..execution.attempt import run_attempt
 from ..runtime.compat import scratch_directory
@@ -23,6 +23,7 @@ from ..runtime.extras import import_extra
 from ..runtime.processors import spare_cores
 from ..sql import engine
 from ..storage import inventory, local_copies, storage, strict_json, uris
+from ..tabular.utc_marks import add_zones, decode_marks
 from .charts import Chart
 from .exports import write_csv, write_parquet
 from .selection import Selection
@@ -63,14 +64,16 @@ def _open_source(source: dict[str, Any], task: dict[str, Any], scratch: Path) ->
     pin = source.get("dataset")
     rename: dict[str, str] = {}
     if pin is not None and pin["format"] == "parquet":
-        parts, rename = [pin["uri"]], pin.get("rename") or {}
+        uri, parts, rename = None, [pin["uri"]], pin.get("rename") or {}
     else:
-        parts = materialize(source["uri"] if pin is None else _convert_dataset(pin, source["uri"], task))
+        parts = materialize(uri := source["uri"] if pin is None else _convert_dataset(pin, source["uri"], task))
     try:
         files = [_fetch(part, scratch / f"{at}.parquet") for at, part in enumerate(parts)]
     except FileNotFoundError as problem:
         raise ArtifactNotFound("a file of the table is gone") from problem
     schema = pq.read_schema(files[0])
+    if task["table_query"]["query"]["kind"] == "export":
+        schema = add_zones(schema, decode_marks(schema, {}) if uri is None else read_sidecar(uri))
     if not schema.names:
         raise InvalidParams("the table has no columns")
     return files, pa.schema([(rename.get(field.name, field.name), field.type) for field in schema])

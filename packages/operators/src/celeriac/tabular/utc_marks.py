@@ -31,6 +31,12 @@ def was_converted(facts: Mapping[str, Any], name: str) -> bool | None:
     return False if name in facts.get("local_columns", [name]) else None
 
 
+def add_zones(schema: pa.Schema, facts: Mapping[str, Any]) -> pa.Schema:
+    """Gives the zone UTC to the converted times, for a place that cannot store these facts."""
+    zoned = [field.name for field in schema if is_bare_time(field.type) and was_converted(facts, field.name)]
+    return pa.schema([f.with_type(pa.timestamp(f.type.unit, "UTC")) if f.name in zoned else f for f in schema])
+
+
 def describe_marks(converted: Mapping[str, bool | None]) -> dict[str, Any]:
     return {
         "utc_columns": [name for name, mark in converted.items() if mark],

@@ -16,6 +16,7 @@ from ...context import Context
 from ...errors import InvalidInput
 from ...runtime.compat import zip
 from ...tabular.columns import require
+from ...tabular.utc_marks import add_zones
 from ..work import WRITE_AGAIN
 from .database import Database
 from .fitting import fit_column, plain_type
@@ -92,7 +93,7 @@ class TableWrite:
 
     def _define_columns(self) -> str:
         quote, definitions = self._database.quote, []
-        for field in self._source.schema:
+        for field in add_zones(self._source.schema, self._source.sidecar):
             kind, is_key = plain_type(field.type), field.name in self._keys
             declared = self._database.column_type(kind, keys=len(self._keys) if is_key else 0)
             definitions.append(f"{quote(field.name)} {declared}{' NOT NULL' if is_key else ''}")

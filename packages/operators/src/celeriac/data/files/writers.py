@@ -14,7 +14,7 @@ import pyarrow.parquet as pq
 from ...context import Context
 from ...errors import InvalidInput
 from ...storage import uris
-from ...tabular.utc_marks import encode_marks
+from ...tabular.utc_marks import add_zones, decode_marks, encode_marks
 from . import file_system
 from .partitions import SCHEMA_FILE, name_folders
 from .text_rows import format_csv, format_json_lines
@@ -35,6 +35,9 @@ class FileFormat(NamedTuple):
 
 @contextlib.contextmanager
 def open_table_file(uri: str, schema: pa.Schema, form: FileFormat) -> Iterator[Append]:
+    def add_offsets(part: pa.Table) -> pa.Table:
+        return part.cast(add_zones(part.schema, decode_marks(schema, {})))
+
     with contextlib.ExitStack() as stack:
         file = stack.enter_context(file_system.open_write(uri))
         if form.is_packed:
@@ -42,14 +45,14 @@ def open_table_file(uri: str, schema: pa.Schema, form: FileFormat) -> Iterator[A
         if form.kind == "parquet":
             yield stack.enter_context(pq.ParquetWriter(file, schema)).write_table
         elif form.kind == "jsonl":
-            yield lambda part: file.write(format_json_lines(part))
+            yield lambda part: file.write(format_json_lines(add_offsets(part)))
         else:
             is_for_people = form.kind == "spreadsheet"
             header = pa.table({name: [name] for name in schema.names})
             file.write(
                 ("\ufeff".encode() if is_for_people else b"") + format_csv(header, form.delimiter, is_for_people)
             )
-            yield lambda part: file.write(format_csv(part, form.delimiter, is_for_people))
+            yield lambda part: file.write(format_csv(add_offsets(part), form.delimiter, is_for_people))
 
 
 def write_one_file(
@@ -94,7 +97,7 @@ def _list_partitions(ctx: Context, names: list[str]) -> list[str]:
 def _write_partitions(ctx: Context, uri: str, name: str, form: FileFormat, keys: list[str], folders: list[str]) -> None:
     """Reads the table once for every MOST_OPEN_FILES partitions, which bounds memory without sorting."""
     table, done = ctx.table(0), 0
-    schema = pa.schema([field for field in table.schema if field.name not in keys])
+    schema = pa.schema([field for field in table.schema if field.name not in keys], encode_marks(table.sidecar))
     for start in range(0, len(folders), MOST_OPEN_FILES):
         chosen = folders[start : start + MOST_OPEN_FILES]
         with contextlib.ExitStack() as stack:
