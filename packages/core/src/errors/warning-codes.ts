@@ -147,7 +147,8 @@ export const warningCodes = {
       'One algorithm of a comparison failed, so the ranking lacks it. Fix the cause that the message names, or take it off the list.',
     many_classes:
       'A text target has a hundred or more different values, and each counts as a class. If they are numbers, read them as numbers.',
-    missing_dropped: 'A filter with `!=` or `not_in` also dropped rows without a value. Set `keep_missing`, or add the condition `present`.',
+    missing_dropped:
+      'A filter with `!=` or `not_in` also dropped rows without a value. Set `keep_missing`, or add the condition `present`.',
     rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
   },
   Verdicts: verdicts,
@@ -198,7 +199,7 @@ export const warningCodes = {
     serving_mismatch:
       'The served model fails, or scores raw rows differently from the DAG. Move the preparation that the message names into a transform or the model.',
     alias_withheld:
-      'The version did not get its alias, because of a `serving_mismatch`. Fix that, or set `on_mismatch: warn` if callers send prepared values.',
+      'The version did not get its alias, because of a `serving_mismatch` among several findings. Fix that, or set `on_mismatch: warn` if callers send prepared values.',
   },
   Spark: {
     not_plain_csv: 'Spark does not handle title rows, decimal commas and the like. Upload the file instead.',

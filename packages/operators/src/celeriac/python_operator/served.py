@@ -105,7 +105,8 @@ def _write_table(ctx: Context, output: pa.Table, notes: Notes, step: PythonStep,
     if fault is None:
         ctx.write_table(0, output, transforms_added=[uri], facts=facts)
     else:
-        ctx.warn("step_not_served", f"a served model cannot repeat this step, because {fault}")
+        if not is_transform_wired(ctx):  # The operator that fitted it has said so.
+            ctx.warn("step_not_served", f"a served model cannot repeat this step, because {fault}")
         ctx.write_table(0, output, facts=facts | {"transforms": []})
     ctx.metric("rows", output.num_rows)
     ctx.progress(3, 3, "written")
