@@ -22,6 +22,8 @@ test.each([
   ['a new nullable input that must be named', [a], [a, named], ['added b 422']],
   ['newly declared categories', [a], [oneOf(1)], ['narrowed a 422']],
   ['a category in place of another', [oneOf(1, 2)], [oneOf(1, 3)], ['narrowed a 422']],
+  ['a new bound', [a], [column('a', { min: 0 })], ['narrowed a 422']],
+  ['a wider bound', [column('a', { max: 1 })], [column('a', { max: 2 })], []],
   ['more categories', [oneOf(1)], [oneOf(2, 1)], []],
   ['a zone that is no longer declared', [column('a', { zone: 'Asia/Tokyo' })], [a], ['rezoned a']],
   ['a number that becomes a list', [a], [column('a', { list: true })], ['retyped a 422']],

@@ -43,7 +43,9 @@ export const doubtCodeFor = (
 
 /** Clients up to release 0.5 reject an unknown code too. Callers without the header check no codes. */
 export const warningFor = (headers: IncomingHttpHeaders, warning: PredictionWarning): PredictionWarning =>
-  warning.code === 'out_of_range' && Number(headers[apiRevisionHeader]) < 5 ? { ...warning, code: 'unknown_category' } : warning
+  warning.code === 'out_of_range' && Number(headers[apiRevisionHeader]) < 5
+    ? { ...warning, code: 'unknown_category' }
+    : warning
 
 /** The kinds of items that were added later, each with its revision, its source and its words for older clients. */
 const newerKinds = [

@@ -16,7 +16,13 @@ const stored: WatchedSignature = {
   outputs: [{ name: 'predict_result', type: 'number' }],
   histograms: [
     { name: tier.name, rows: 100, shares: [0.9, 0.1, 0], categories: ['Plus'], rare: ['Max'] },
-    { name: 'age', rows: 100, shares: [0.5, 0.5, 0, 0], cuts: [40] },
+    {
+      name: 'age',
+      rows: 100,
+      shares: [0.5, 0.5, 0, 0],
+      cuts: [40],
+      range: { min: 1, max: 80, mean: 40, std: 20, grows: false },
+    },
   ],
 }
 const taking = (...inputs: SignatureColumn[]): WatchedSignature => ({ inputs, outputs: stored.outputs })
@@ -76,6 +82,18 @@ const post = (path: string, body: unknown, padding = 0) =>
     body: (typeof body === 'string' ? body : JSON.stringify(body)) + '\n'.repeat(padding),
   })
 
+test.each([
+  ['4', 'unknown_category'],
+  ['5', 'out_of_range'],
+])('a client of revision %s gets a far number as %s', async (revision, code) => {
+  const { body } = await api.call('POST', ours, {
+    type: 'application/json',
+    body: JSON.stringify({ rows: [{ [tier.name]: 'Plus', age: 900 }] }),
+    headers: { 'x-celeriac-api': revision },
+  })
+  expect(body).toMatchObject({ warnings: [{ code, message: expect.stringContaining('range of 1 to 80') }] })
+})
+
 describe.each(
   forms.flatMap(([name, ...form]) => [0, 66_000].map((bytes) => [name, bytes, ...form] as const)),
 )('%s with %i bytes of padding', (_name, padding, path, bodyOf) => {
@@ -113,6 +131,17 @@ describe.each(
     expect((await send({ age: 3 }, '?strict=false')).status).toBe(422)
     changed = ['tzdata is 2, not 1']
     expect([(await send({ [tier.name]: 'Plus', age: 3 })).status, logged]).toEqual([422, []])
+  })
+
+  test('a far number is named, and only a declared bound refuses it', async () => {
+    const row = { [tier.name]: 'Plus', age: 900 }
+    signature = { ...stored, strict: true }
+    const { status, headers } = await send(row, '?strict=true')
+    expect([status, headers.get('x-prediction-warnings')]).toEqual([200, 'out_of_range;input=age'])
+    signature = { ...stored, inputs: [tier, { ...age, min: 0, max: 900 }] }
+    expect((await send(row)).headers.get('x-prediction-warnings')).toBeNull()
+    expect(JSON.stringify((await send({ ...row, age: 901 })).body)).toContain('at most 900')
+    expect((await send({ ...row, age: -1 })).status).toBe(422)
   })
 
   test('declared rules are enforced', async () => {

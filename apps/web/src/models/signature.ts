@@ -22,10 +22,6 @@ export function inputsOf({ signature }: Pick<ModelView, 'signature'>): readonly 
   return inputs ?? []
 }
 
-/** Such as `≥ 0, ≤ 23`. Empty if the input declares no bound. */
-export const describeBounds = ({ min, max }: Input): string =>
-  [min !== undefined && `≥ ${min}`, max !== undefined && `≤ ${max}`].filter(Boolean).join(', ')
-
 export type CellFault = 'missing' | 'notNumber' | 'notBoolean'
 export type ReadCell = { readonly cell: Cell } | { readonly fault: CellFault }
 

@@ -73,7 +73,9 @@ export function checkRows(
         : (row as Readonly<Record<string, unknown>>)[column.name]
       const value = column.long === true || typeof given === 'bigint' ? spellLong(given, column) : given
       if (isFitting(value, column) && (!column.list || value === null))
-        return column.categories === undefined && column.zone === undefined && isWithin(value, column)
+        return column.categories === undefined &&
+          column.zone === undefined &&
+          (column.min ?? column.max) === undefined
           ? value
           : applyRules(value, column, `rows[${index}].${column.name}`, report)
       const amount = column.amount && typeof value === 'string' ? readAmount(value, column.amount) : undefined
@@ -146,9 +148,6 @@ function isFitting(value: unknown, column: SignatureColumn): value is Cell {
       return typeof value === type
   }
 }
-
-const isWithin = (value: Cell, { min, max }: SignatureColumn): boolean =>
-  (min === undefined || Number(value) >= min) && (max === undefined || Number(value) <= max)
 
 type Report = (path: string, expected: string, got: string) => void
 

@@ -8,7 +8,7 @@ import pytest
 
 from celeriac.errors import InvalidParams
 from celeriac.imported.objects.changed_features import find_changed_feature
-from returned_models import PRELUDE, RETURN_LINE, ROWS, STEP, list_warnings, store, train
+from returned_models import PRELUDE, RETURN_LINE, ROWS, STEP, list_warnings, make_rows, store, train
 
 
 @pytest.mark.parametrize(
@@ -91,7 +91,9 @@ def test_a_version_is_held_if_its_trainer_rewrites_a_feature(workspace, line, st
 @pytest.mark.parametrize("fit", ["Ridge().fit(X, rows.cost[X.index])", "LinearSVC().fit(X, rows.y[X.index])"])
 def test_a_changed_feature_is_found_from_the_rows(workspace, made, is_changed, fit):
     code = f"{PRELUDE}def train(rows):\n    {made}\n    return {fit}\n"
-    trained = train(workspace, None, code=code, target="cost" if "cost" in fit else "y")
+    trained = train(
+        workspace, None, store(workspace, make_rows(1, 400)), code=code, target="cost" if "cost" in fit else "y"
+    )
     assert any(doubt.get("is_rewritten") for doubt in trained.sidecar()["doubts"]) == is_changed
     assert ("feature_changed" in list_warnings(trained)) == is_changed
 

@@ -221,3 +221,28 @@ def test_a_row_wise_operator_may_read_a_list(workspace):
     version = deploy(workspace, workspace.run("algo_local_model_linear", {"y_col": "y"}, summed.out()))
     (answer,) = Deployment.load(version.out()["uri"]).predict([{"sizes": [1, 2.5]}])
     assert answer["predict_result"] == pytest.approx(7, abs=0.1)
+
+
+def test_bounds_refuse_a_table_and_must_fit_the_input(workspace):
+    trained = train(
+        workspace, "Model.from_object(Ridge().fit(rows[NUMBERS], rows.cost), inputs={'amount': {'min': 0}})"
+    )
+    version = deploy(workspace, trained, inputs={"amount": {"max": 100}})
+    assert len(score_batch(workspace, version, "visits,amount\n1,0\n1,100\n")) == 2
+    with pytest.raises(InvalidInput, match=r"rows\[1\].amount: expected at most 100, got 101"):
+        score_batch(workspace, version, "visits,amount\n1,5\n1,101\n")
+    with pytest.raises(InvalidInput, match="expected at least 0, got -1"):
+        workspace.run("algo_local_model_predict", {}, read(workspace, "visits,amount\n1,-1\n"), trained.out())
+    with pytest.raises(InvalidParams, match="min 0 is above max -1"):
+        deploy(workspace, trained, inputs={"amount": {"max": -1}})
+
+
+def test_predict_names_far_numbers_and_filled_gaps(workspace):
+    filled = workspace.run("algo_local_fill_missing", {}, store(workspace, ROWS[["visits", "amount", "cost"]]))
+    model = workspace.run("algo_local_model_linear", {"y_col": "cost"}, filled.out())
+    rows = read(workspace, "visits,amount\n1,50000\n,5\n2,120\n")
+    far, gaps = workspace.run("algo_local_model_predict", {}, rows, model.out()).raw["warnings"]
+    assert (far["code"], gaps["code"]) == ("out_of_range", "missing_input")
+    assert '"amount" in 1 of 3 rows' in far["message"]
+    assert '"visits" in 1 of 3 rows' in gaps["message"]
+    assert len(score_batch(workspace, deploy(workspace, model, strict=True), "visits,amount\n1,50000\n")) == 1

@@ -5,8 +5,7 @@ from collections import Counter
 import numpy as np
 import pytest
 
-from celeriac.drift.bins import choose_cuts
-from celeriac.drift.usual_range import describe_range, find_limits
+from celeriac.drift.bins import choose_cuts, describe_range, find_limits
 from public_tables import FOR_TUNING, SET_ASIDE, TABLES, load_table
 
 

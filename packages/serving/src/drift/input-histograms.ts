@@ -18,7 +18,9 @@ const histogramSchema = z
     null_tokens: z.array(z.string()).optional(),
     trim: z.boolean().optional(),
     encoded: z.boolean().optional(),
-    range: z.object({ min: z.number(), max: z.number(), mean: z.number(), std: z.number(), grows: z.boolean() }).optional(),
+    range: z
+      .object({ min: z.number(), max: z.number(), mean: z.number(), std: z.number(), grows: z.boolean() })
+      .optional(),
   })
   .refine(
     ({ shares, cuts, categories = [] }) => shares.length === (cuts ? cuts.length + 1 : categories.length) + 2,
@@ -46,6 +48,23 @@ export const listCategories = (histogram: InputHistogram): InputHistogram['categ
   histogram.rare === undefined || isFreeText(histogram)
     ? undefined
     : [...(histogram.categories ?? []), ...histogram.rare]
+
+/** The lowest and the highest number that get no warning. `drift/bins.py` has the same rule, with its reasons. */
+export function findLimits({ range, cuts = [], rows }: InputHistogram): readonly [number, number] {
+  if (range === undefined) {
+    if (cuts.length < 5) return [-Infinity, Infinity]
+    const [first = 0, second = 0, before = 0, last = 0] = [...cuts.slice(0, 2), ...cuts.slice(-2)]
+    const steep = (8 * Math.max(second - first, last - before)) / (last - first)
+    const wide = Math.max((last - first) * Math.max(32 / (cuts.length - 1), steep ** 4), Math.abs(first) / 2)
+    return [first - wide, last + wide]
+  }
+  const { min, max, mean, std, grows } = range
+  const reach = Math.max(max - mean, mean - min)
+  const tail = (reach / std) ** 2 * (60 / rows) ** 0.7
+  const margin = Math.max(reach * Math.max(grows ? 50 : 3 + 90 / rows, tail), Math.abs(mean) / 2)
+  const floor = min >= 0 && !grows ? -Math.min(min, std) - (std * 100) / rows : -Infinity
+  return [Math.max(min - margin, floor), max + margin]
+}
 
 /** The histograms are those of the first inputs, in the same order. */
 export interface WatchedSignature extends ModelSignature {

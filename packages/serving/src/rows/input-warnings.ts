@@ -1,8 +1,12 @@
 /** Finds cells that a model takes but was not trained on. `serving/input_warnings.py` has the same rules for tables. */
 import type { Cell, CheckedRow, PredictionWarning, SignatureColumn } from '@celeriac/contracts'
 import { show } from '@celeriac/dag'
-import { listCategories, type InputHistogram, type WatchedSignature } from '../drift/input-histograms.ts'
-import { findLimits } from '../drift/usual-range.ts'
+import {
+  findLimits,
+  listCategories,
+  type InputHistogram,
+  type WatchedSignature,
+} from '../drift/input-histograms.ts'
 
 type Signature = Pick<WatchedSignature, 'inputs' | 'histograms'>
 type InputCode = Exclude<PredictionWarning['code'], 'version_changed'>
@@ -20,7 +24,7 @@ interface Expectation {
   /** Numbers beyond these get a warning. */
   readonly low: number
   readonly high: number
-  readonly range: InputHistogram['range']
+  readonly range: string
   /** As `observed.zone`. Undefined if any time is fine. */
   readonly zone: string | null | undefined
 }
@@ -62,8 +66,10 @@ export function findWarnings(
         finding.values.add(typeof cell === 'string' ? cell.slice(0, mostCharacters) : cell)
     }
   }
+  if (findings === undefined) return undefined
   // Far numbers come last, so that they cannot crowd out a warning that `strict` refuses.
-  return findings && [...findings.values()].toSorted((a, b) => isFar(a) - isFar(b)).slice(0, mostWarnings).map(describe)
+  const ranked = [...findings.values()].toSorted((a, b) => isFar(a) - isFar(b))
+  return ranked.slice(0, mostWarnings).map(describe)
 }
 
 const isFar = ({ code }: Finding): number => Number(code === 'out_of_range')
@@ -75,10 +81,8 @@ const shiftingOffset = /[+-](?!00:00)\d\d:\d\d$/
 function judge(cell: CheckedRow[number], expected: Expectation): InputCode | null {
   if (typeof cell === 'object') return cell === null && expected.isComplete ? 'missing_input' : null
   const { categories, zone } = expected
-  if (categories === undefined && expected.isNumber) {
-    const number = typeof cell === 'number' ? cell : Number(cell)
-    return number < expected.low || number > expected.high ? 'out_of_range' : null
-  }
+  if (categories === undefined && expected.isNumber)
+    return Number(cell) < expected.low || Number(cell) > expected.high ? 'out_of_range' : null
   let value = cell
   if (typeof cell === 'string') {
     if (zone !== undefined)
@@ -114,7 +118,7 @@ function buildExpectation(
     isNumber: type === 'number',
     low: min ?? low,
     high: max ?? high,
-    range: histogram?.range,
+    range: histogram?.range ? ` of ${histogram.range.min} to ${histogram.range.max}` : '',
     zone: type === 'datetime' && zone === undefined ? observed?.zone : undefined,
   }
 }
@@ -133,11 +137,8 @@ function explain(code: InputCode, expected: Expectation, values: readonly Cell[]
       return expected.isComplete
         ? 'is missing, but training always had it; send a value'
         : 'is missing, and so is every other input; send a value'
-    case 'out_of_range': {
-      const { range } = expected
-      const had = range ? ` of ${Number(range.min.toPrecision(6))} to ${Number(range.max.toPrecision(6))}` : ''
-      return `is ${values.map(show).join(' or ')}, far outside the training range${had}; check its unit`
-    }
+    case 'out_of_range':
+      return `is ${values.map(show).join(' or ')}, far outside the training range${expected.range}; check its unit`
     case 'time_zone':
       return expected.zone === null
         ? "has an offset and is converted to UTC, but training had none; leave it out, or declare the input's zone"

@@ -1,4 +1,5 @@
 import type { SignatureColumn } from '@celeriac/contracts'
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { ScoreWatch } from '../../src/drift/score-watch.ts'
 import { modelDriftView } from '../../src/drift/views.ts'
@@ -24,6 +25,23 @@ test.each([
     expect(findWarnings({ inputs: [{ ...input, zone: 'UTC' }] }, rows)).toBeUndefined()
   },
 )
+
+const cases = JSON.parse(
+  readFileSync(new URL('../../../../test/data/input-warnings.json', import.meta.url), 'utf8'),
+)
+
+test.each(cases.numbers)('only far numbers get a warning: $name', ({ histogram, usual, far }) => {
+  const signature = { inputs: [{ ...text, type: 'number' }], histograms: [{ shares: [1, 0], ...histogram }] }
+  const found = [...usual, ...far].filter(
+    (each) => findWarnings(signature, [[each]])?.[0]?.code === 'out_of_range',
+  )
+  expect(found).toEqual(far)
+})
+
+test.each(cases.texts)('$values are categories: $are_categories', ({ values, are_categories: expected }) => {
+  const histograms = [{ name: 'x', rows: 1_000, shares: [1, 0], categories: [], rare: values }]
+  expect(findWarnings({ inputs: [text], histograms }, [['new']]) !== undefined).toBe(expected)
+})
 
 test('an empty row warns even if training had gaps everywhere, and the header stays small', () => {
   const inputs = Array.from({ length: 30 }, (_, n) => ({ ...text, name: `\ud800\r\n${'列'.repeat(40)}${n}` }))

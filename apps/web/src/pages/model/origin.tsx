@@ -5,7 +5,7 @@ import type { JsonObject } from '@celeriac/core'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
 import { useDataset } from '../../datasets/dataset-select.tsx'
 import { deployedText } from '../../models/model-lines.ts'
-import { describeBounds, inputsOf } from '../../models/signature.ts'
+import { inputsOf } from '../../models/signature.ts'
 import { When } from '../../ui/format.tsx'
 import { Facts, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
@@ -62,7 +62,13 @@ export function Origin({ model }: { readonly model: ModelView }) {
         empty={t('origin.tooLong')}
         columns={[
           { title: t('origin.input'), cell: ({ name }) => name },
-          { title: data('page.type'), cell: (input) => `${data(`type.${input.type}`)} ${describeBounds(input)}`.trim() },
+          {
+            title: data('page.type'),
+            cell: ({ type, min, max }) =>
+              data(`type.${type}`) +
+              (min === undefined ? '' : ` ≥ ${min}`) +
+              (max === undefined ? '' : ` ≤ ${max}`),
+          },
           {
             title: data('page.missing'),
             cell: ({ nullable }) => t(nullable ? 'origin.mayMiss' : 'origin.mustBe'),

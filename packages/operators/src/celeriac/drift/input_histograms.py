@@ -4,7 +4,7 @@ A histogram is {"name", "rows", "shares"} plus "cuts" for numbers or "categories
 per bin, then one for all other values, then one for nulls. `rare` lists the known categories that have no bin. It is
 absent if they cannot all be listed, and unknown categories are then not counted. `null_tokens` and `trim` say how
 text was read in training. `encoded` marks an input that the model treats as categories, and so is not free text.
-`range` has the figures from which `usual_range` finds the numbers that get a warning.
+`range` has the figures from which `find_limits` finds the numbers that get a warning.
 """
 
 from __future__ import annotations
@@ -18,8 +18,7 @@ import pyarrow.compute as pc
 
 from ..artifacts.model_signature import arrow_type
 from ..tabular.columns import is_numeric
-from .bins import choose_bin_count, choose_cuts, count_bins
-from .usual_range import describe_range
+from .bins import choose_bin_count, choose_cuts, count_bins, describe_range
 
 MAX_INPUTS = 200
 MAX_CATEGORIES = 2_000

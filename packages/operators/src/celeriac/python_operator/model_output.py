@@ -36,7 +36,7 @@ from ..tabular.columns import logical_type
 from .csv_types import warn_of_lost_types
 from .frame_inputs import choose_notes
 from .mlflow_output import import_folder
-from .refused_model import keeping_refused
+from .tracked import keeping_refused
 
 OFFERED_ROWS = 2_000
 OFFERED_CELLS = 1_000_000

@@ -15,15 +15,16 @@ from pathlib import Path
 from typing import Any
 
 from ..context import Context
-from ..context.output_masking import create_file_mask, create_output_mask
+from ..context.output_masking import create_file_mask, create_output_mask, holds_secret
 from ..environments import Callback
-from ..errors import OperatorError, StoreRefused, StoreUnavailable
+from ..errors import InvalidInput, InvalidParams, InvalidValue, OperatorError, StoreRefused, StoreUnavailable
 from ..runtime.compat import scratch_directory
 from ..storage import outages, references, storage, uris
 from ..tracking.checkpoint_store import CheckpointStore, start_execution
 from ..tracking.journal import Channel
 from ..tracking.live_record import LiveRecord
 from ..tracking.record import COMMITTED
+from ..tracking.recorder import Recorder
 
 # The pause between two updates grows with the age of the attempt, and with the size of its curves.
 FIRST_PAUSE_S, LONGEST_PAUSE_S, REWRITTEN_BYTES_PER_S = 1.0, 10.0, 500_000
@@ -161,3 +162,20 @@ def _best_effort(consequence: str) -> Iterator[None]:
             yield
     except (OSError, ValueError, StoreRefused, StoreUnavailable) as problem:
         print(f"warning: {consequence}: {problem}")
+
+
+@contextlib.contextmanager
+def keeping_refused(ctx: Context, file: Path) -> Iterator[None]:
+    """The file joins those of `ctx.file`, which stay when an attempt fails."""
+    try:
+        yield
+    except (InvalidInput, InvalidParams) as error:
+        with contextlib.suppress(OSError, InvalidValue):
+            if file.stat().st_size and not holds_secret(ctx, file):
+                with file.open("rb") as content:
+                    ending = {b"\x80": ".pkl", b"P": ".zip"}.get(content.read(1), "")
+                name = f"refused-model{ending}"
+                Recorder(Channel(ctx.hold(track).channel.folder, lambda _: None)).add_files(file, name)
+                error.message += f'. The model is kept as "{name}"; download it from this operator\'s files'
+                error.args = (error.message,)
+        raise

@@ -13,7 +13,7 @@ import pyarrow.compute as pc
 
 from ..artifacts.models import ModelArtifact
 from ..context import Context
-from ..drift.usual_range import find_limits
+from ..drift.bins import find_limits
 from ..errors import InvalidInput
 from ..tabular.columns import is_text, numbers
 from .unknown_categories import SHOWN, UnknownCategories
@@ -24,8 +24,8 @@ _MOMENT = re.compile(r"\d[-/.]\w+[-/.]\d|\d:\d\d|^(19|20)\d\d\W?[QW]?\d|\w\W+(19
 _PARSED = re.compile(r"^\W*\d|\d\D+\d|@|://", re.ASCII)
 _MESSAGES = {
     "out_of_range": "numbers lie far outside those of the training: {}. Check their unit, or train on such rows",
-    "missing_input": "inputs that the model relies on are missing: {}. They were scored with its fill values, or as gaps. "
-    "Fill them in, or train on rows with such gaps",
+    "missing_input": "inputs that the model relies on are missing: {}. They were scored with its fill values, "
+    "or as gaps. Fill them in, or train on rows with such gaps",
     "time_zone": "times differ from the training's in having an offset, and are read in UTC: {}. "
     "Write them as in training, or declare the input's zone",
 }
@@ -74,6 +74,8 @@ class InputWarnings:
     def report(self, ctx: Context, rows: int, *, is_held_out: bool = False) -> None:
         """Raises InvalidInput if there is a finding and the version is strict. A far number is never refused."""
         messages = self.unknown.report(ctx, rows, is_held_out=is_held_out)
+        if ctx.has_warned("preparation_differs"):  # That explains the far numbers.
+            self._counts["out_of_range"].clear()
         for code, counts in self._counts.items():
             if columns := [f'"{name}" in {count} of {rows} rows' for name, count in counts.most_common() if count]:
                 more = f" and {len(columns) - SHOWN} more columns" if len(columns) > SHOWN else ""

@@ -64,6 +64,7 @@ class Program:
         self._has_read_times = False
         self._calls: list[FrameType] = []
         self._callable = self._load_callable()
+        self._code = getattr(inspect.unwrap(self._callable), "__code__", None)
         self._scope = Scope(source, self._modules, self._callable, self._is_pandas)
         if state is not None:
             with self._running():
@@ -99,7 +100,10 @@ class Program:
         ctx = StepContext(is_dry_run=is_dry_run, connections=connections, channel=channel, **facts or {})
         self._ports = outputs
         ctx.recorder.name_file = self._modules.name_file
-        with self._running(), pickle_as_script(), self._keeping_variables():
+        with self._running(), pickle_as_script(), contextlib.ExitStack() as stack:
+            if sys.getprofile() is None and self._code and any(kind == "Model" for _, kind in outputs):
+                stack.callback(sys.setprofile, None)
+                sys.setprofile(self._catch_call)
             returned = split_returned(self._call(values, ctx), outputs)
             note_outputs(returned, outputs, ctx.recorder)
         values.clear()
@@ -199,23 +203,11 @@ class Program:
         table = flatten(value, port, inputs, is_pandas=self._is_pandas)
         return Packed(table, take_notes(value, port, table, is_pandas=self._is_pandas))
 
-    @contextlib.contextmanager
-    def _keeping_variables(self) -> Iterator[None]:
+    def _catch_call(self, frame: FrameType, _event: str, _value: object) -> None:
         """Keeps a trainer's stack frame, whose tables show what it has changed. The hook ends at that first call."""
-        code, earlier = getattr(inspect.unwrap(self._callable), "__code__", None), sys.getprofile()
-
-        def catch(frame: FrameType, _event: str, _value: object) -> None:
-            if frame.f_code is code:
-                sys.setprofile(None)
-                self._calls.append(frame)
-
-        if is_hooked := bool(code) and earlier is None and any(kind == "Model" for _, kind in self._ports):
-            sys.setprofile(catch)
-        try:
-            yield
-        finally:
-            if is_hooked:
-                sys.setprofile(None)
+        if frame.f_code is self._code:
+            sys.setprofile(None)
+            self._calls.append(frame)
 
     @contextlib.contextmanager
     def _running(self) -> Iterator[None]:

@@ -7,7 +7,7 @@ import os
 import shutil
 import sys
 import tarfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -21,8 +21,7 @@ from ...storage.folders import Limits, list_entries
 from ..archives import MOST_BYTES, MOST_ENTRIES
 from ..pyfunc.values import plain
 from .archive import build_archive, pickle_model, write_archive
-from .changed_features import Doubt
-from .changed_rows import compare_variables
+from .changed_features import Doubt, compare_variables
 from .description import examine, require_predict
 from .features import Offer
 
@@ -55,9 +54,7 @@ class Returned(NamedTuple):
             raise located from None
 
 
-def store_returned(
-    value: Any, place: str, modules: UserModules, request: Request, variables: Mapping[str, Any] | None = None
-) -> Returned:
+def store_returned(value: Any, place: str, modules: UserModules, request: Request, variables: Any) -> Returned:
     """`place` is the user's line that has returned `value`. A refused object is left in the file as a plain pickle."""
     given = value if isinstance(value, DescribedModel) else DescribedModel(value)
     given = replace(given, target=given.target or request.target)
@@ -88,7 +85,7 @@ def store_returned(
     with Path(request.file).open("wb") as file:
         write_archive(file, archive)
     warnings = {code: f"{place}: {text}" for code, text in examined.warnings.items()}
-    change = compare_variables(given.model, examined, variables or {})
+    change = compare_variables(given.model, examined, variables)
     return returned._replace(offer=examined.offer, warnings=warnings, change=change)
 
 
