@@ -104,6 +104,6 @@ def _list_better_columns(model: Any, examined: Examined, frame: pd.DataFrame) ->
     before, after = (np.abs(each - truth) if is_numeric else 1.0 * (each != truth) for each in answers)
     gains = before - after
     # Rounding to float32 moves an answer too, but only in its last digits.
-    is_moved = not is_numeric or not np.allclose(*answers, rtol=1e-4)
+    is_moved = not is_numeric or not np.allclose(answers[0], answers[1], rtol=1e-4)
     is_better = is_moved and gains.mean() > max(3 * gains.std() / np.sqrt(len(gains)), before.mean() / 100)
     return changed if is_better else []
