@@ -32,3 +32,12 @@ def test_a_text_model_is_watched_by_its_labels_and_takes_new_texts(workspace):
     histogram = version.sidecar()["score_histogram"]
     assert (histogram["labels"], histogram["shares"]) == (["late", "lost"], [0.9, 0.1, 0])
     assert score(workspace, version, "text\nwo ist mein Paket\n") == []
+
+
+def test_a_date_that_code_replaces_by_its_weekday_is_no_category(workspace):
+    rows = pd.DataFrame({"date": [f"{1 + n % 7:02}/12/2017" for n in range(70)], "y": range(70)})
+    days = "pd.to_datetime(inputs[0].date, dayfirst=True).dt.day_name()"
+    code = f"import pandas as pd\ndef run(inputs, params):\n    return inputs[0].assign(date={days})"
+    made = workspace.run("algo_local_python", {"code": code, "row_wise": True}, store(workspace, rows))
+    model = workspace.run("algo_local_model_hist_gbdt", {"y_col": "y", "n_estimators": 2}, made.out())
+    assert score(workspace, deploy(workspace, model, strict=True), "date\n21/03/2018\n") == []
