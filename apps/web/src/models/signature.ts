@@ -9,6 +9,8 @@ export interface Input {
   /** Integers beyond 2^53 are sent as text. */
   readonly long?: boolean
   readonly list?: boolean | number
+  readonly min?: number
+  readonly max?: number
   readonly categories?: readonly Cell[]
   readonly observed?: { readonly categories?: readonly Cell[] }
 }

@@ -18,18 +18,27 @@ const histogramSchema = z
     null_tokens: z.array(z.string()).optional(),
     trim: z.boolean().optional(),
     encoded: z.boolean().optional(),
+    range: z
+      .object({ min: z.number(), max: z.number(), mean: z.number(), std: z.number(), grows: z.boolean() })
+      .optional(),
   })
   .refine(
     ({ shares, cuts, categories = [] }) => shares.length === (cuts ? cuts.length + 1 : categories.length) + 2,
   )
 export type InputHistogram = z.output<typeof histogramSchema>
 
-/** Whether new values are normal, as for sentences and ids. `list_categories` in Python has the same rule. */
+const moment = /\d[-/.]\w+[-/.]\d|\d:\d\d|^(19|20)\d\d\W?[QW]?\d|\w\W+(19|20)\d\d$/
+/** Amounts with units, compound keys and addresses, which code takes apart. A few of them may be bands or grades. */
+const parsed = /^\W*\d|\d\D+\d|@|:\/\//
+
+/** Whether new values are normal, as for sentences, ids and dates. `list_categories` in Python has the same rule. */
 export function isFreeText({ categories, rare, encoded, shares, rows }: InputHistogram): boolean {
   if (categories === undefined || encoded === true) return false
   const half = (1 - (shares.at(-1) ?? 0)) / 2
   if (rare === undefined) return (shares.at(-2) ?? 0) > half
   const texts = [...categories, ...rare].filter((value) => typeof value === 'string')
+  const taken = texts.filter((text) => moment.test(text) || (texts.length > 20 && parsed.test(text)))
+  if (taken.length > texts.length / 2) return true
   const sentences = texts.filter((text) => text.split(' ', 4).length === 4)
   return texts.length > 20 && (texts.length > half * rows || sentences.length > texts.length / 2)
 }
@@ -39,6 +48,23 @@ export const listCategories = (histogram: InputHistogram): InputHistogram['categ
   histogram.rare === undefined || isFreeText(histogram)
     ? undefined
     : [...(histogram.categories ?? []), ...histogram.rare]
+
+/** The lowest and the highest number that get no warning. `drift/bins.py` has the same rule, with its reasons. */
+export function findLimits({ range, cuts = [], rows }: InputHistogram): readonly [number, number] {
+  if (range === undefined) {
+    if (cuts.length < 5) return [-Infinity, Infinity]
+    const [first = 0, second = 0, before = 0, last = 0] = [...cuts.slice(0, 2), ...cuts.slice(-2)]
+    const steep = (8 * Math.max(second - first, last - before)) / (last - first)
+    const wide = Math.max((last - first) * Math.max(32 / (cuts.length - 1), steep ** 4), Math.abs(first) / 2)
+    return [first - wide, last + wide]
+  }
+  const { min, max, mean, std, grows } = range
+  const reach = Math.max(max - mean, mean - min)
+  const tail = (reach / std) ** 2 * (60 / rows) ** 0.7
+  const margin = Math.max(reach * Math.max(grows ? 50 : 3 + 90 / rows, tail), Math.abs(mean) / 2)
+  const floor = min >= 0 && !grows ? -Math.min(min, std) - (std * 100) / rows : -Infinity
+  return [Math.max(min - margin, floor), max + margin]
+}
 
 /** The histograms are those of the first inputs, in the same order. */
 export interface WatchedSignature extends ModelSignature {

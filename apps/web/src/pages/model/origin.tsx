@@ -62,7 +62,13 @@ export function Origin({ model }: { readonly model: ModelView }) {
         empty={t('origin.tooLong')}
         columns={[
           { title: t('origin.input'), cell: ({ name }) => name },
-          { title: data('page.type'), cell: ({ type }) => data(`type.${type}`) },
+          {
+            title: data('page.type'),
+            cell: ({ type, min, max }) =>
+              data(`type.${type}`) +
+              (min === undefined ? '' : ` ≥ ${min}`) +
+              (max === undefined ? '' : ` ≤ ${max}`),
+          },
           {
             title: data('page.missing'),
             cell: ({ nullable }) => t(nullable ? 'origin.mayMiss' : 'origin.mustBe'),

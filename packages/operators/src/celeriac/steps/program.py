@@ -7,7 +7,9 @@ import functools
 import inspect
 import pickle
 import re
+import sys
 from collections.abc import Callable, Iterator
+from types import FrameType
 from typing import Any, NoReturn, get_args
 
 import pyarrow as pa
@@ -60,13 +62,16 @@ class Program:
         self._state: Any = None
         self._ports: list[tuple[str, str]] = []
         self._has_read_times = False
+        self._calls: list[FrameType] = []
         self._callable = self._load_callable()
+        self._code = getattr(inspect.unwrap(self._callable), "__code__", None)
         self._scope = Scope(source, self._modules, self._callable, self._is_pandas)
         if state is not None:
             with self._running():
                 self._state = load_pickle(state)
 
     def close(self) -> None:
+        self._calls.clear()
         self._modules.close()
 
     def has_fit(self) -> bool:
@@ -95,7 +100,10 @@ class Program:
         ctx = StepContext(is_dry_run=is_dry_run, connections=connections, channel=channel, **facts or {})
         self._ports = outputs
         ctx.recorder.name_file = self._modules.name_file
-        with self._running(), pickle_as_script():
+        with self._running(), pickle_as_script(), contextlib.ExitStack() as stack:
+            if sys.getprofile() is None and self._code and any(kind == "Model" for _, kind in outputs):
+                stack.callback(sys.setprofile, None)
+                sys.setprofile(self._catch_call)
             returned = split_returned(self._call(values, ctx), outputs)
             note_outputs(returned, outputs, ctx.recorder)
         values.clear()
@@ -114,7 +122,8 @@ class Program:
         """Calls `visit` in this process with the object that `run` got for a Model output."""
         with self._running():
             place = locate_return(self._callable, self._modules.name_file) or self._entry
-            return visit(self._scope.models.pop(port), place, self._modules, request)
+            variables = self._calls[0].f_locals if self._calls else {}
+            return visit(self._scope.models.pop(port), place, self._modules, request, variables)
 
     def refuse_output(self, port: str, reason: str) -> NoReturn:
         place = locate_return(self._callable, self._modules.name_file) or self._entry
@@ -193,6 +202,12 @@ class Program:
     def _pack(self, value: object, port: str, inputs: list[Packed]) -> Packed:
         table = flatten(value, port, inputs, is_pandas=self._is_pandas)
         return Packed(table, take_notes(value, port, table, is_pandas=self._is_pandas))
+
+    def _catch_call(self, frame: FrameType, _event: str, _value: object) -> None:
+        """Keeps a trainer's stack frame, whose tables show what it has changed. The hook ends at that first call."""
+        if frame.f_code is self._code:
+            sys.setprofile(None)
+            self._calls.append(frame)
 
     @contextlib.contextmanager
     def _running(self) -> Iterator[None]:
