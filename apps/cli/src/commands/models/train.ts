@@ -146,9 +146,11 @@ export const trainCommand: AddCommands = (program, cli) => {
           headers: askFirstHeaders(flags, watch),
           stringify: stringifyDecoded,
         })
-        // The doubts about a file have named its stray cells already.
+        // The doubts about a file have named its stray cells already, and a watched trainer names its rows without a label.
         const warnings = task.warnings.filter(
-          ({ code }) => file === undefined || code !== 'numbers_read_as_text',
+          ({ code }) =>
+            (file === undefined || code !== 'numbers_read_as_text') &&
+            !(watch && code === 'rows_without_label'),
         )
         const ended = await showSubmitted(
           client,
