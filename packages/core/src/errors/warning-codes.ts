@@ -205,7 +205,7 @@ export const warningCodes = {
     serving_mismatch:
       'The served model fails, or scores raw rows differently from the DAG. Move the preparation that the message names into a transform or the model.',
     alias_withheld:
-      'The version did not get its alias, because of a `serving_mismatch` among several findings. Fix that, or set `on_mismatch: warn` if callers send prepared values.',
+      'The version did not get its alias, because of a `serving_mismatch`. Fix that, or set `on_mismatch: warn` if callers send prepared values.',
   },
   Spark: {
     not_plain_csv: 'Spark does not handle title rows, decimal commas and the like. Upload the file instead.',

@@ -105,8 +105,7 @@ def test_sql_that_rewrites_a_feature_is_named_and_gets_no_alias(workspace: Works
     deployed = deploy(workspace, sql(workspace, query))
     assert outcome(deployed) == ("mismatch", None, [("query", "rewrites", [column])])
     assert deployed.raw["deployment"]["held"] == {"alias": "champion", "reason": "serving_mismatch"}
-    assert [warning["code"] for warning in deployed.raw["warnings"]] == ["serving_mismatch"]
-    assert "without the alias" in deployed.raw["warnings"][0]["message"]
+    assert [warning["code"] for warning in deployed.raw["warnings"]] == ["serving_mismatch", "alias_withheld"]
 
 
 @pytest.mark.parametrize(

@@ -107,7 +107,13 @@ export const modelCases: Record<keyof ModelRegistry, string | readonly Case[]> =
   compareWithServing: [
     { what: 'a version', run: (store) => store.compareWithServing({ name: 'model-5', version: 2 }) },
   ],
-  findRollbackVersion: [{ what: 'without a champion', run: (store) => store.findRollbackVersion('model-5'), sorts: 'the few changes of its champion' }],
+  findRollbackVersion: [
+    {
+      what: 'without a champion',
+      run: (store) => store.findRollbackVersion('model-5'),
+      sorts: 'the few changes of its champion',
+    },
+  ],
   listModelVersionHeads: [
     { what: 'the newest', run: (store) => store.listModelVersionHeads(50), index: 'model_versions_pkey' },
   ],

@@ -100,22 +100,20 @@ def announce(ctx: Context, report: dict[str, Any]) -> bool:
     is_mismatch, action = report["status"] == "mismatch", ctx.params["on_mismatch"]
     if is_mismatch and action == "fail":
         raise InvalidInput(f"the served model would not give the scores of the DAG: {report['findings'][0]['message']}")
-    is_held, alias = is_mismatch and action == "hold", ctx.params["alias"]
-    withheld = (
-        f'The version is registered without the alias "{alias}", because raw rows get other scores than in the DAG. '
-        "If your callers send prepared values, set on_mismatch: warn"
-    )
-    # A single cause gets a single warning.
-    ending = f". {withheld}" if is_held and alias is not None and len(report["findings"]) == 1 else ""
     for finding in report["findings"]:
         if finding["effect"] == "reads":
             ctx.warn("outside_files", finding["message"])
         else:
-            ctx.warn("serving_mismatch" if finding["is_mismatch"] else "step_not_served", finding["message"] + ending)
+            ctx.warn("serving_mismatch" if finding["is_mismatch"] else "step_not_served", finding["message"])
     if report["status"] == "passed":
         print(f"serving check: {report['rows']} raw rows get the scores of the DAG")
-    if is_held and alias is not None and not ending:
-        ctx.warn("alias_withheld", withheld)
+    is_held = is_mismatch and action == "hold"
+    if is_held and ctx.params["alias"] is not None:
+        ctx.warn(
+            "alias_withheld",
+            f'the version is registered without the alias "{ctx.params["alias"]}", because raw rows get other scores '
+            "than in the DAG. If your callers send prepared values, set on_mismatch: warn",
+        )
     return is_held
 
 
