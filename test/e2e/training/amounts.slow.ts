@@ -5,8 +5,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { inProcessCli } from '../../support/in-process-cli.ts'
 import { Platform } from '../../support/platform.ts'
 
-const written = (locale: string, options: Intl.NumberFormatOptions = {}) =>
-  new Intl.NumberFormat(locale, { minimumFractionDigits: 2, ...options }).format
+const written =
+  (locale: string, options: Intl.NumberFormatOptions = {}) =>
+  (amount: number) =>
+    amount.toLocaleString(locale, { minimumFractionDigits: 2, ...options })
 const money = (locale: string, currency: string, options = {}) =>
   written(locale, { style: 'currency', currency, ...options })
 const english = written('en-US')

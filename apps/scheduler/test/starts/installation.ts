@@ -156,13 +156,13 @@ export class Installation {
   }
 
   /** Calls the API, and throws unless the call succeeds. A string is sent as it is, with the given type. */
-  // oxlint-disable-next-line typescript/no-explicit-any
   async call(
     method: string,
     path: string,
     body?: object | string,
     type = 'application/yaml',
     headers = {},
+    // oxlint-disable-next-line typescript/no-explicit-any
   ): Promise<any> {
     const response = await fetch(`${this.#scheduler.url}/api/v1/${path}`, {
       method,

@@ -3,8 +3,7 @@
 import json
 from pathlib import Path
 
-from celeriac.drift.bins import find_limits
-from celeriac.serving.input_warnings import list_categories
+from celeriac.serving.input_warnings import find_limits, list_categories
 
 CASES = json.loads((Path(__file__).parents[4] / "test" / "data" / "input-warnings.json").read_text("utf-8"))
 

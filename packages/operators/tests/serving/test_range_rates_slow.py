@@ -5,7 +5,8 @@ from collections import Counter
 import numpy as np
 import pytest
 
-from celeriac.drift.bins import choose_cuts, describe_range, find_limits
+from celeriac.drift.bins import choose_cuts, describe_range
+from celeriac.serving.input_warnings import find_limits
 from public_tables import FOR_TUNING, SET_ASIDE, TABLES, load_table
 
 

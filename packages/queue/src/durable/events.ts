@@ -52,7 +52,8 @@ function encodeValue(name: string, value: Sendable): string {
     return encodeJson(value, { nonFinite: 'write' })
   } catch (cause) {
     if (!isAppError(cause)) throw cause
-    const message = `the value of the event ${JSON.stringify(name)} cannot be stored: ${String(cause.details['reason'])}`
+    const { reason } = cause.details
+    const message = `the value of the event ${JSON.stringify(name)} cannot be stored: ${typeof reason === 'string' ? reason : cause.message}`
     throw new AppError(cause.code, message, { details: cause.details, cause })
   }
 }

@@ -8,7 +8,7 @@ export interface LabelReader {
   /** Completes the words "is not". */
   readonly expected: string
   /** Returns null for a missing label, and undefined for a wrong one. */
-  read(cell: unknown): Label | null | undefined
+  readonly read: (cell: unknown) => Label | null | undefined
   /** The labels of a regression's training rows, and the bounds beyond which a label is far from them. */
   readonly range?: z.output<typeof rangeSchema> | undefined
 }

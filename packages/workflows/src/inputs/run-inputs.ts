@@ -42,7 +42,9 @@ interface InputDeps extends NameDeps {
 export async function pinCurrentData(plan: DagPlan, dag: string, deps: InputDeps): Promise<DatasetPins> {
   for (const { algoName, params } of plan.operators) {
     const isRefreshed = algoName === 'algo_local_read_file' && params['refresh'] === true
-    const id = isRefreshed ? idOf(String(params['data_id'])) : null
+    const given = params['data_id']
+    const id =
+      isRefreshed && (typeof given === 'string' || typeof given === 'number') ? idOf(String(given)) : null
     if (id === null) continue
     // The reason for a failed refresh may quote the file.
     await requireUsable(

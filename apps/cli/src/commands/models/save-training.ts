@@ -39,7 +39,7 @@ export async function saveTraining(
     if (request !== null && (await findLinked(request)) === undefined) await linkFile(request, copy, io)
     await mkdir(dirname(save), { recursive: true })
     const { findDataFiles } = await import('../../steps/data-files.ts')
-    const [{ refusal = null } = {}] = findDataFiles({ text: withPath, file: save }, home)
+    const refusal = findDataFiles({ text: withPath, file: save }, home)[0]?.refusal ?? null
     if (refusal === null) text = withPath
     else
       io.err(

@@ -13,6 +13,7 @@ from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.partial_reads import READ_ROWS
 from ..artifacts.transforms import read_transform
 from ..context import Context
+from ..drift.number_inputs import observe_numbers
 from ..errors import InvalidInput, did_you_mean
 from ..learning.verdicts import warn_of_missing_features
 from ..runtime.processors import read_ahead
@@ -46,7 +47,7 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     table = source.read(passed) if set(passed).issuperset(features.inputs) else None
     restored = restore_text(ctx, source, model, features)
     masks: list[np.ndarray] = []
-    inputs = TableInputs(source, model, set(features.inputs))
+    inputs = TableInputs(source, model, set(features.inputs), observe_numbers)
     unknown = inputs.warnings.unknown
     explainer, explained = None, []
     if ctx.params["explain"]:

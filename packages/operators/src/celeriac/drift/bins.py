@@ -1,4 +1,4 @@
-"""Chooses the bins of a reference histogram, and its outer limits. Bin i holds cuts[i - 1] <= value < cuts[i]."""
+"""Chooses the bins of a reference histogram, and describes its range. Bin i holds cuts[i - 1] <= value < cuts[i]."""
 
 from __future__ import annotations
 
@@ -44,22 +44,3 @@ def describe_range(values: np.ndarray, whole: Mapping[str, Any]) -> dict[str, An
     ends = [float(values.min()), float(values.max())]
     ends += [whole[key] for key in ("min", "max") if type(whole.get(key)) in (int, float)]
     return {"range": {"min": min(ends), "max": max(ends), "mean": float(values.mean()), "std": std, "grows": grows}}
-
-
-def find_limits(histogram: Mapping[str, Any]) -> tuple[float, float] | None:
-    """The lowest and the highest number that get no warning. `findLimits` has the same rule for requests."""
-    if (seen := histogram.get("range")) is None:
-        # Older versions have only quantiles. The steeper their last step, the longer the tail may be.
-        if len(cuts := histogram.get("cuts", ())) < 5:
-            return None
-        span, steps = cuts[-1] - cuts[0], len(cuts) - 1
-        steep = 8 * max(cuts[1] - cuts[0], cuts[-1] - cuts[-2]) / span
-        margin = max(span * max(32 / steps, steep**4), abs(cuts[0]) / 2)
-        return cuts[0] - margin, cuts[-1] + margin
-    low, high, mean, std = (seen[key] for key in ("min", "max", "mean", "std"))
-    rows, reach = histogram["rows"], max(high - mean, mean - low)
-    # A long tail goes on beyond the extremes, and more so after few rows. Years and epoch times move on by nature.
-    tail = (reach / std) ** 2 * (60 / rows) ** 0.7
-    margin = max(reach * max(50 if seen["grows"] else 3 + 90 / rows, tail), abs(mean) / 2)
-    floor = -min(low, std) - std * 100 / rows if low >= 0 and not seen["grows"] else -math.inf
-    return max(low - margin, floor), high + margin

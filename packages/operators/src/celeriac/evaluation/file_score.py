@@ -8,8 +8,7 @@ import pyarrow as pa
 from ..artifacts.models import ModelArtifact
 from ..context import Context
 from ..context.optional_checks import skip_on_error
-from ..data.files.notation import FALSE, TRUE
-from ..tabular.columns import label_text
+from ..tabular.columns import FALSE, TRUE, label_text
 from . import regression_metrics
 from .live_error import measure_classes, spell_classes
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import reduce
 from typing import Any
 
@@ -13,7 +14,6 @@ import pyarrow.compute as pc
 
 from ..artifacts.models import ModelArtifact
 from ..context import Context
-from ..drift.bins import find_limits
 from ..errors import InvalidInput
 from ..tabular.columns import is_text, numbers
 from .unknown_categories import SHOWN, UnknownCategories
@@ -115,3 +115,22 @@ def _count_other_offsets(times: pa.ChunkedArray, trained_zone: str | None) -> in
 
 def _count_true(flags: pa.ChunkedArray) -> int:
     return int(pc.sum(flags, min_count=0).as_py())
+
+
+def find_limits(histogram: Mapping[str, Any]) -> tuple[float, float] | None:
+    """The lowest and the highest number that get no warning. `findLimits` has the same rule for requests."""
+    if (seen := histogram.get("range")) is None:
+        # Older versions have only quantiles. The steeper their last step, the longer the tail may be.
+        if len(cuts := histogram.get("cuts", ())) < 5:
+            return None
+        span, steps = cuts[-1] - cuts[0], len(cuts) - 1
+        steep = 8 * max(cuts[1] - cuts[0], cuts[-1] - cuts[-2]) / span
+        margin = max(span * max(32 / steps, steep**4), abs(cuts[0]) / 2)
+        return cuts[0] - margin, cuts[-1] + margin
+    low, high, mean, std = (seen[key] for key in ("min", "max", "mean", "std"))
+    rows, reach = histogram["rows"], max(high - mean, mean - low)
+    # A long tail goes on beyond the extremes, and more so after few rows. Years and epoch times move on by nature.
+    tail = (reach / std) ** 2 * (60 / rows) ** 0.7
+    margin = max(reach * max(50 if seen["grows"] else 3 + 90 / rows, tail), abs(mean) / 2)
+    floor = -min(low, std) - std * 100 / rows if low >= 0 and not seen["grows"] else -math.inf
+    return max(low - margin, floor), high + margin

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
 import pyarrow as pa
@@ -15,31 +15,29 @@ from ..artifacts.model_signature import arrow_type, describe_list, input_type, s
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..artifacts.transforms import read_transform
-from ..drift.input_histograms import MAX_INPUTS, build_input_histograms
-from ..drift.reference import MIN_ROWS, find_categorical
-from ..drift.score_histogram import ROWS
-from ..drift.spaced_rows import SpacedRows
 from ..errors import ArtifactNotFound, InvalidInput
 from ..tabular.columns import decoded, logical_type, numbers, with_columns
 from ..tabular.lists import read_lists
 from ..tabular.utc_marks import is_bare_time, was_converted
-from ..transforms import FillMissing
 from ..transforms.python_step import PythonStep
-from .declared_inputs import observe_gaps, observe_zones, refuse_local_zone
+from .declared_inputs import observe_zones, refuse_local_zone
 from .input_warnings import InputWarnings
 from .model_preparation import read_raw_table
 
 SHOWN = 10
+Observer = Callable[[ModelArtifact, dict[str, str]], tuple[list[Any], list[Any]]]
 
 
 class TableInputs:
     """The columns among `names` that are still raw, for the operator `predict`. Call `warnings.report` at the end."""
 
-    def __init__(self, table: TableArtifact, model: ModelArtifact, names: Collection[str]) -> None:
+    def __init__(
+        self, table: TableArtifact, model: ModelArtifact, names: Collection[str], observe_numbers: Observer
+    ) -> None:
         self._table, self._declared = table, model.sidecar.get("declared_inputs") or {}
         types = {field.name: input_type(logical_type(field.type)) for field in table.schema if field.name in names}
         # Rows of the training's own split have its units, and a gap in them is no surprise.
-        facts, ranges = ([], []) if is_held_out(table.sidecar, model.sidecar) else _observe_numbers(model, types)
+        facts, ranges = ([], []) if is_held_out(table.sidecar, model.sidecar) else observe_numbers(model, types)
         accepted = model.sidecar.get("signature") or {"inputs": [*_describe_times(model, types), *facts]}
         applied = map(read_transform, table.transforms if accepted["inputs"] else ())
         done = {name for each in applied for name in (each.outputs if isinstance(each, PythonStep) else each.columns)}
@@ -101,24 +99,6 @@ def _describe_times(model: ModelArtifact, types: dict[str, str]) -> list[dict[st
         if specs:
             observe_zones(specs, read_raw_table(model), {})
     return specs
-
-
-def _observe_numbers(model: ModelArtifact, types: dict[str, str]) -> tuple[list[Any], list[Any]]:
-    """The entries and histograms that deploying would give to the numeric inputs, if the model has none yet."""
-    if model.sidecar.get("input_histograms") is None:
-        with contextlib.suppress(ArtifactNotFound, KeyError):
-            raw, chain = read_raw_table(model), list(map(read_transform, model.sidecar.get("transforms") or []))
-            trained = {(field.name, input_type(logical_type(field.type))) for field in raw.schema}
-            encoded = find_categorical(model, chain, types)
-            names = [n for n, kind in types.items() if kind == "number" and (n, kind) in trained and n not in encoded]
-            filled = {name for step in chain if isinstance(step, FillMissing) for name in step.columns}
-            specs = [{"name": name, "type": "number", "nullable": True, "required": name in filled} for name in names]
-            observe_gaps(specs, raw, is_required=False)
-            if not names or raw.rows < MIN_ROWS or raw.content is None:  # A table of Spark may be too large to read.
-                return specs, []
-            rows = SpacedRows()(raw, names[:MAX_INPUTS], [], ROWS)
-            return specs, build_input_histograms(rows, specs, (), lambda _: None, None, raw.sidecar["columns"])
-    return [], []
 
 
 def find_broken_rule(values: pa.ChunkedArray, spec: dict[str, Any]) -> tuple[int, str, str] | None:

@@ -18,6 +18,7 @@ from ..errors import InvalidInput, did_you_mean, suggest_names
 from ..runtime.compat import zip
 
 LARGEST_INT64 = 2**63 - 1
+TRUE, FALSE = ("true", "t", "yes", "y", "1", "是"), ("false", "f", "no", "n", "0", "否")
 # Networks compute in float32, where the size of a batch changes the last digits.
 FLOAT32_TOLERANCE = 1e-4
 # A matrix is filled column by column. A stretch of rows that stays in the processor's cache halves the time of that.

@@ -8,10 +8,11 @@ from typing import Any, NamedTuple
 
 from ...shared_tables import NULL_WORDS
 from ...tabular.amounts import parse_amount
+from ...tabular.columns import FALSE, TRUE
 from ...tabular.reading import CsvOptions
 from .column_survey import ColumnSurvey
 from .doubts import Doubt, show
-from .notation import FALSE, FINE_TIME, TRUE, find_date_formats, find_notations
+from .notation import FINE_TIME, find_date_formats, find_notations
 
 _CHOICES = " (the first setting confirms that, and the second keeps the text)"
 

@@ -14,9 +14,9 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ...shared_tables import LOOKALIKES, USUAL_DATES, USUAL_TIMES
+from ...tabular.columns import FALSE, TRUE
 from .cell_forms import find_form, match_form, match_whole
 
-TRUE, FALSE = ("true", "t", "yes", "y", "1", "是"), ("false", "f", "no", "n", "0", "否")
 _USUAL_SIGNS = [(".", ","), (",", "."), (".", " "), (",", " "), (".", "'")]
 _MINUTE = r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d"
 _ZONE = r"(?:Z| UTC| ?[+-]\d\d(?::?\d\d)?)"
