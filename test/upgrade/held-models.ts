@@ -64,6 +64,11 @@ export async function leaveSoundModel(old: ApiClient): Promise<(now: ApiClient) 
   return async (now) => {
     const second = await now.waitFor((await now.submit(leaking)).id, ['succeeded'])
     deepStrictEqual(await findServedVersion(now, 'sound'), 1, 'a doubtful version does not displace it')
+    const { against_serving: finding } = await now.json<{ against_serving?: { message: string } }>(
+      'GET',
+      '/api/v1/models/sound/versions/2',
+    )
+    deepStrictEqual(finding?.message, 'v2 predicts "c", but v1 predicts "b"')
     return [first.id, second.id]
   }
 }
