@@ -13,6 +13,8 @@ from sklearn.linear_model import ElasticNet, Lasso, LinearRegression, Ridge
 
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.evaluation.live_error import find_held_out
+from celeriac.evaluation.regression_metrics import describe_slips
 from celeriac.serving.deployments import Deployment
 from workspace import Result, Workspace
 
@@ -221,3 +223,21 @@ def test_a_regression_is_scored_and_served(workspace: Workspace, algo: str) -> N
     nothing = workspace.table(ready.table().slice(0, 0), transforms=[])
     empty = workspace.run("algo_local_model_predict", {}, nothing, model.out())
     assert str(empty.table().schema.field("predict_result").type) == "double"
+
+
+@pytest.mark.parametrize("typos", [[99_999], [99_999, 99_999], [99_999, -9_999, 999]])
+def test_the_monitor_ignores_typos_among_the_held_out_labels(workspace: Workspace, typos: list[int]) -> None:
+    model = train(workspace, "linear")
+    held_out = workspace.table(COLUMNS | {"y": [*typos, *Y[len(typos) :]]})
+    scored = workspace.run("algo_local_model_predict", {}, held_out, model.out())
+    report = workspace.run("algo_local_regression_eval", {"y_col": "y"}, scored.out())
+    deployed = workspace.run("algo_local_model_deploy", {"name": "m"}, model.out(), report.out())
+    honest = sk.mean_absolute_error(Y[len(typos) :], values(model)[len(typos) :])
+    assert find_held_out(deployed.sidecar(), "mae") == pytest.approx((honest, 120 - len(typos)))
+
+
+def test_rare_claims_and_long_tails_are_no_typos() -> None:
+    rng = np.random.default_rng(3)
+    claims = np.where(np.arange(1_000) < 30, rng.lognormal(8, size=1_000), 0)
+    assert describe_slips(claims, np.zeros(1_000)) == {}
+    assert describe_slips(rng.lognormal(0, 2, size=1_000), np.ones(1_000)) == {}

@@ -96,6 +96,8 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "score_histogram": build_score_reference(ctx, model, sampler),
         "input_histograms": build_input_reference(model, chain, raw, accepted["inputs"], sampler),
     }
+    if ctx.has_input(1) and (slips := ctx.report_input(1).get("without_slips")):
+        lineage["without_slips"] = slips
     if model.is_regression:
         with suppress(ArtifactNotFound):
             lineage |= describe_label_range(read_sidecar(model.sidecar["fitted_on"]), model.sidecar.get("target"))

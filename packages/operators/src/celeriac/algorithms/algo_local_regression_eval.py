@@ -14,7 +14,7 @@ from ..context.review import ScoredRows
 from ..errors import InvalidInput
 from ..evaluation.baseline import compare_regression, judge, measure_mean
 from ..evaluation.group_metrics import group_table
-from ..evaluation.regression_metrics import charts, measure
+from ..evaluation.regression_metrics import charts, describe_slips, measure
 from ..learning.training import row_weights, target_values
 from ..preparing.labelled_rows import evaluated_columns
 from ..tabular.columns import matrix, require
@@ -44,7 +44,8 @@ def run(ctx: Context) -> None:
         if metrics[name] is not None:
             print(f"{name} = {metrics[name]:.6f}")
     model = source.sidecar.get("model")
-    ctx.write_report(0, metrics, shown, rows=table.num_rows, evaluated=source.uri, model=model)
+    slips = describe_slips(truth, predicted) if weights is None else {}
+    ctx.write_report(0, metrics, shown, rows=table.num_rows, evaluated=source.uri, model=model, **slips)
 
 
 def predictions(ctx: Context, table: pa.Table, sidecar: dict[str, Any]) -> np.ndarray:

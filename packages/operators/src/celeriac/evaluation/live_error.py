@@ -63,7 +63,9 @@ def find_held_out(deployment: dict[str, Any], loss: str) -> HeldOut | None:
     if value is None or ("tp" in metrics and len(deployment.get("classes") or []) > 2):
         return None
     rows, largest = metrics.get("rows") or math.inf, metrics.get("max_error")
-    # One bad label among the held-out rows would excuse any live error.
+    # Bad labels among the held-out rows would excuse any live error. Older and Spark's evaluations reveal just one.
+    if loss == "mae" and "without_slips" in deployment:
+        return HeldOut(**deployment["without_slips"])
     if loss == "mae" and largest and rows >= LEAST_LABELS / 4 and value * rows / 2 < largest <= value * rows:
         return HeldOut((value * rows - largest) / (rows - 1), rows - 1)
     return HeldOut(1 - value if loss == "error_rate" else value, rows)

@@ -58,6 +58,22 @@ def measure(truth: Array, predicted: Array, weights: Array | None) -> dict[str, 
     return out
 
 
+def describe_slips(truth: Array, predicted: Array) -> dict[str, Any]:
+    """The MAE without the few rows that each outweigh all ordinary rows together, if there are any."""
+    losses, count = np.abs(truth - predicted), len(truth) // 20
+    if len(truth) < 50 or losses.max() * count < losses.sum() / 2:
+        return {}
+    # Where nearly all labels are equal, as with insurance claims, the few others are what the model is for.
+    if np.ptp(np.quantile(truth, (0.05, 0.95))) == 0:
+        return {}
+    ordered = np.sort(losses)
+    slips = np.flatnonzero((ordered[1:] > np.cumsum(ordered)[:-1])[-count:])
+    if len(slips) == 0:
+        return {}
+    rows = len(truth) - count + int(slips[0])
+    return {"without_slips": {"error": float(ordered[:rows].mean()), "rows": rows}}
+
+
 def training_measures(model: Any, data: Any) -> dict[str, float | None]:
     """How a fitted model does on the TrainingSet `data`: train_accuracy, or train_r2, train_mae and train_rmse."""
     from sklearn import config_context
