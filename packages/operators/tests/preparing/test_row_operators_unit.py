@@ -57,6 +57,12 @@ def test_a_negated_condition_counts_or_keeps_gaps(workspace, params, kept, lost)
     assert [each["message"][:6] for each in result.raw.get("warnings", [])] == [f"{lost} of 4"] * bool(lost)
 
 
+def test_an_expression_does_not_ignore_keep_missing(workspace):
+    params = {"expression": "note != 'a'", "keep_missing": True}
+    with pytest.raises(InvalidParams, match="OR column IS NULL"):
+        workspace.run("algo_local_filter", params, workspace.table({"note": ["a", None]}))
+
+
 @pytest.mark.parametrize("how", ["inner", "left", "right", "full", "semi", "anti"])
 def test_join(workspace: Workspace, how: str) -> None:
     left, right = (part[["age", "y"]][:40].reset_index(names="row") for part in parts())

@@ -34,6 +34,9 @@ def run(ctx: Context) -> None:
     ctx.progress(0, 2, "filtering")
     source = ctx.table(0)
     chunks, lost, keeps_missing = [], 0, bool(ctx.params["keep_missing"])
+    is_negated = any(each["op"] in NEGATIONS for each in ctx.params["conditions"] or [])
+    if keeps_missing and ctx.params["expression"] is not None and not is_negated:
+        raise ctx.invalid("keep_missing", "applies only to conditions; in an expression, add OR column IS NULL")
     for batch in read_deciding(ctx):
         chunks += (chosen := choose_rows(ctx, batch, keeps_missing)).chunks
         if chosen.null_count and list_doubted(ctx):
