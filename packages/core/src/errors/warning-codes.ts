@@ -160,7 +160,7 @@ export const warningCodes = {
   Verdicts: verdicts,
   'Live error': {
     model_worse: 'The live error clearly exceeds the held-out error. Check the labels, then train again.',
-    not_judged: 'The version has no labels or no held-out error. Send labels, or set `held_out`.',
+    not_judged: 'The version has too few labels, or no held-out error. Send labels, or set `held_out`.',
     unknown_keys: 'Some labels match no logged prediction. Check the spelling of their keys.',
     unusable_labels: 'Some labels are not values that the model predicts. Correct them.',
   },

@@ -143,6 +143,9 @@ def test_an_empty_log_is_an_empty_table_and_not_worse(workspace):
     result = served.run("monitor_model")
     assert result.metrics["worse"] == 0
     assert "celeriac models log m" in warnings_of(result)["not_judged"]
+    served.predict(START, [("k", "no")])
+    served.label(START, [("k", "yes")])
+    assert "it takes 200 labels" in warnings_of(served.run("monitor_model", held_out=0.1))["not_judged"]
 
 
 def test_only_the_last_seven_labelled_days_of_the_serving_version_are_judged(workspace):

@@ -211,5 +211,7 @@ class Monitor:
         finding += f", against {latest['held_out']:.4g} on held-out rows"
         if latest.get("worse"):
             ctx.warn("model_worse", finding)
+        elif "worse" in latest:
+            print(finding)
         else:
-            print(finding + (f"; a verdict needs {live_error.LEAST_LABELS}" if "worse" not in latest else ""))
+            ctx.warn("not_judged", f"{finding}, but it takes {live_error.LEAST_LABELS} labels to tell if it is worse")
