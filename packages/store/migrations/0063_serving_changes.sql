@@ -81,7 +81,9 @@ BEGIN
 		RETURN jsonb_build_object('code', 'target_changed', 'message', format('v%s %s', p_new.version, v_finding));
 	END IF;
 	-- The score of a leaking version is too good, and its cure must not count as worse.
-	IF jsonb_path_exists(v_old.deployment, '$.doubts[*].code ? (@ != "no_better_than_baseline" && @ != "similar_labels")') THEN
+	IF jsonb_path_exists(v_old.deployment, '$.doubts[*].code ? (@ != "no_better_than_baseline" && @ != "similar_labels")')
+		OR (v_old.deployment ? 'is_optimistic' AND NOT p_new.deployment ? 'is_optimistic')
+	THEN
 		RETURN NULL;
 	END IF;
 	FOREACH v_metric IN ARRAY '{auc,accuracy,mae,rmse}'::text[] LOOP

@@ -282,6 +282,13 @@ async function switchModel(
     warnings.push(`${change.message}; to go back: celeriac models rollback ${shellWord(name)}`)
   const summary = await commit()
   modelChanged(summary.name)
+  // Without a champion, a canary may have been the serving version until now.
+  const trial =
+    favoured === undefined || alias !== null
+      ? null
+      : await store.compareWithServing({ name, version: favoured })
+  if (trial !== null)
+    warnings.push(`${trial.message}; to end its share: celeriac models traffic ${shellWord(name)} --none`)
   const found =
     favoured === undefined ? null : await store.findModelVersion({ name: summary.name, version: favoured })
   if (found !== null)

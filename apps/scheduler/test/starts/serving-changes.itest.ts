@@ -93,6 +93,13 @@ test.each([
     'exactly the rows of v1',
   ],
   [
+    'a loss on the same faulty split',
+    cost(10, { is_optimistic: true }),
+    cost(20, { is_optimistic: true }),
+    'worse_than_serving',
+    'clearly worse',
+  ],
+  [
     'the rows of release 0.5',
     cost(10, { data_hash: 'a' }),
     cost(10, { data_hash: 'a', rows_hash: 'b' }),
@@ -117,6 +124,7 @@ test.each([
     churn(0.9, { metrics: { auc: 0.895, rows: 1e8 } }),
   ],
   ['the cure of a leak', churn(1, { doubts: [{ code: 'leaking_feature', message: '' }] }), churn(0.8)],
+  ['the cure of a split', cost(10, { is_optimistic: true }), cost(20)],
   ['a candidate beside a champion', cost(10, { alias: 'champion' }), churn(0.9)],
   [
     'a new label',
@@ -157,6 +165,10 @@ test('a draft is held without a question, and its promotion warns', async () => 
   expect([run.warnings, run.held_versions[0].needs_consent]).toEqual([[], undefined])
   const { against_serving: finding } = await site.call('GET', `models/${name}/versions/2`)
   expect(finding).toMatchObject({ code: 'target_changed' })
+  const canary = { version: 2, percent: 10 }
+  expect((await site.call('PUT', `models/${name}/traffic?now=true`, { canary })).warnings).toContainEqual(
+    `${finding.message}; to end its share: celeriac models traffic ${name} --none`,
+  )
   const { warnings } = await site.call('POST', `models/${name}/promote?now=true`, { version: 2 })
   expect(warnings).toContainEqual(`${finding.message}; to go back: celeriac models rollback ${name}`)
   await rollBack(name)

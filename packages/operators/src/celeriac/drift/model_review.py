@@ -26,6 +26,8 @@ from .input_histograms import MAX_INPUTS
 from .score_histogram import ROWS, Sampler
 
 SHUFFLING_SECONDS = 1.0
+# These fault the split and not the model. Its score is then no standard for a version with a better split.
+SPLIT_FAULTS = ("split_ignores_time", "evaluated_on_training_rows")
 
 
 def review_model(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[str, Any]:
@@ -46,6 +48,7 @@ def review_model(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[s
         "doubts": doubts,
         "on_doubt": "hold" if ctx.params["on_doubt"] == "hold" else None,
         "important_columns": important,
+        "is_optimistic": any(each["code"] in SPLIT_FAULTS for each in report.get("warnings", [])),
     }
     return {name: value for name, value in review.items() if value}
 
