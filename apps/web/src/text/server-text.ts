@@ -35,7 +35,7 @@ export function readRowWiseAdvice(
   message: string,
 ): { readonly operator: string; readonly finding: string } | null {
   const [, operator, finding] =
-    /^operator "(.+?)" \(algo_local_python\) (.+)\. Set row_wise: true, or write it as fit and transform$/.exec(
+    /^operator "(.+?)" \(algo_local_python\) (.+)\. (?:Set|Unless it reads other rows, as lags do, set) row_wise: true, or write it as fit and transform$/.exec(
       message,
     ) ?? []
   return operator === undefined || finding === undefined ? null : { operator, finding }

@@ -52,6 +52,14 @@ def test_a_column_that_separates_the_classes_of_a_small_table_is_named(workspace
     ]
 
 
+@pytest.mark.parametrize("sign", [1, -1])
+def test_a_label_that_is_a_price_with_tax_or_discount_is_named(workspace, sign):
+    price, rate, other = np.random.default_rng(0).uniform((1, 0, 0), (100, 0.9, 1), (300, 3)).T
+    frame = pd.DataFrame({"price": price, "other": other, "rate": rate, "y": price * (1 + sign * rate)})
+    model = run(workspace, "model_linear", stored(workspace, frame), y_col="y")
+    assert warnings_of(model)["leaking_feature"]["columns"] == ["price", "rate"]
+
+
 def test_unseen_rows_get_the_score_of_scikit_learn_although_the_id_is_a_scaled_feature(workspace):
     frame = plant(load_table("diabetes"), "other_ids", 0, is_regression=True)
     found = train_frame(workspace, frame, "built_in", is_regression=True)
@@ -144,6 +152,18 @@ def test_only_a_random_split_of_similar_neighbours_gets_a_hint(workspace, as_tex
 
     wave = np.sin(np.arange(300) / 9)
     assert (is_hinted(wave), is_hinted(wave, shuffle=False), is_hinted(random.permutation(wave))) == (1, 0, 0)
+    # Each date has ten hours, whose labels resemble each other only in their order.
+    frame["when"] = frame["when"].iloc[:30].repeat(10).to_numpy()
+    hourly, by_label = np.sin(np.arange(300) / 1.6), np.sort(random.random((30, 10))).ravel()
+    assert (is_hinted(hourly), is_hinted(by_label)) == (1, 0)
+
+
+def test_a_version_records_that_its_split_flattered_it(workspace):
+    table = stored(workspace, PEOPLE)
+    model = run(workspace, "model_naive_bayes", table, y_col="y")
+    report = run(workspace, "model_eval", run(workspace, "model_predict", table, model.out()).out())
+    deployed = workspace.run("algo_local_model_deploy", {"name": "m"}, model.out(), report.out())
+    assert deployed.raw["deployment"]["is_optimistic"]
 
 
 def test_an_evaluation_says_what_it_could_not_check(workspace, monkeypatch):

@@ -194,7 +194,7 @@ def test_a_step_that_makes_no_claim_is_reported_like_other_unserved_steps(worksp
     deployed = train(workspace, {"code": RATIO}, ["ratio"])[3]
     (finding,) = deployed.raw["deployment"]["serving_check"]["findings"]
     assert (finding["effect"], finding["columns"], inputs_of(deployed)) == ("makes", ["ratio"], ["ratio"])
-    assert "Set row_wise: true" in finding["message"]
+    assert "set row_wise: true" in finding["message"]
 
 
 @pytest.mark.usefixtures("check_in_process", "no_drift_refit")

@@ -58,7 +58,8 @@ def find_in_evaluation(rows: Rows, steps: Sequence[Step], label: str | None = No
         yield (
             "leakage",
             f"{_listed(seen)} fitted on the labels of rows that are evaluated here, so the metrics are too optimistic. "
-            "Split the data first and fit on the training part only.",
+            "Split the data first and fit on the training part only."
+            + (" In a rolling window of the label, shift it first." if any("columns" in each for each in seen) else ""),
         )
     if repeated := [step for step in steps if step["kind"] == "repeats" and _precedes_split(step, rows, steps)]:
         yield (

@@ -83,7 +83,7 @@ class ProvenanceContext(InputContext):
                 unknown = "imported model" if "imported" in facts else "not recorded in training"
                 is_spark = "_dc_" in facts.get("algorithm", "")
                 self.review.settle(facts.get("leak_check", "on Spark" if is_spark else unknown), review.LEAKS)
-                if any(each["code"] == "leaking_feature" for each in facts.get("warnings", [])):
+                if any(each["code"] in ("leaking_feature", "nearly_perfect") for each in facts.get("warnings", [])):
                     self.review.perfect_score = None
                 if review.OVERLAP not in self.review.checks:
                     judge_seen_rows(self, scored, model)

@@ -123,7 +123,7 @@ def _judge_copies(ctx: AttemptContext, scored: ScoredRows, keys: Array, is_unsee
     first, losses = np.unique(keys, return_index=True)[1], scored.compute_losses()
     new, old = losses[first[is_unseen[first]]], losses[first[~is_unseen[first]]]
     if len(new) < min(FEWEST_UNSEEN, len(old)):
-        effect = "The rest are too few to tell how new rows score" + (f" ({gain})" if gain else "")
+        effect = "The rest are too few to tell how new rows score" + (f" ({gain})" if gain and count >= 20 else "")
     elif gain and (lead >= LARGE_GAIN or mannwhitneyu(new, old, alternative="greater").pvalue < 0.05):
         effect = f"The other {count} rows get {gain}"
     else:

@@ -71,7 +71,7 @@ def _resembles_neighbours(table: TableArtifact, name: str, label: str) -> bool:
     is_amount = is_numeric(labels.type) and not pa.types.is_boolean(labels.type) and ranks.max() > 20
     # Equal times are shuffled, because the table may be sorted by its label.
     orders = [np.lexsort((np.random.default_rng(0).random(len(times)), times))[: np.count_nonzero(~np.isnan(times))]]
-    if is_amount and np.mean(np.diff(times) > 0) > 0.8:  # Several series may follow each other.
+    if is_amount and _is_in_time_order(times, ranks):
         orders.append(np.arange(len(times)))
     for y in (ranks[order] for order in orders if len(order) >= FEWEST_ROWS):
         if is_amount:
@@ -81,3 +81,12 @@ def _resembles_neighbours(table: TableArtifact, name: str, label: str) -> bool:
         if near < (1 - LEAST_RESEMBLANCE) * usual:
             return True
     return False
+
+
+def _is_in_time_order(times: Array, ranks: Array) -> bool:
+    """Several series may follow each other, and another column may hold the hours of a date."""
+    steps = np.diff(times)
+    later, earlier = np.count_nonzero(steps > 0), np.count_nonzero(steps < 0)
+    within = np.diff(ranks)[steps == 0]
+    is_sorted_by_label = len(within) > len(steps) / 5 and (np.all(within >= 0) or np.all(within <= 0))
+    return bool(later >= 20 and later > 4 * earlier and not is_sorted_by_label)

@@ -120,8 +120,10 @@ class _Sample:
         if not self._is_regression:
             return pair if fit >= 0.5 and self.is_predicted_by(pa.chunked_array([answers]), PAIR_SHARE) else []
         if fit < PAIR_R2 and np.count_nonzero(y > 0) >= FEWEST_ROWS:
-            pair, fit, _ = _fit_best_pair(np.log(x[y > 0]), np.log(y[y > 0]))
-        return pair if fit >= PAIR_R2 else []
+            # A factor may be a rate of growth or a discount.
+            pair, fit, _ = _fit_best_pair(np.log(np.hstack([x, 1 + x, 1 - x])[y > 0]), np.log(y[y > 0]))
+            pair = sorted({index % x.shape[1] for index in pair})
+        return pair if fit >= PAIR_R2 and len(pair) == 2 else []
 
     def is_predicted_by(self, column: pa.ChunkedArray, share: float = LEAK_SHARE) -> bool:
         x, is_category, y = _rank(column), is_text(column.type), self._targets[0]

@@ -143,7 +143,7 @@ def _describe(step: UnservedStep, tolerance: float, is_relative: bool) -> dict[s
     cause = "a served model cannot repeat that"
     advice = "Use algo_local_derive or another transform, placed after any SQL, join or custom step"
     if step.algo_name == PYTHON_STEP:
-        advice = "Set row_wise: true, or write it as fit and transform"
+        advice = "Unless it reads other rows, as lags do, set row_wise: true, or write it as fit and transform"
         if step.has_several_inputs:
             advice = "It has several inputs, so compute what requests cannot bring in a later row-wise operator"
         if step.cut_by:
