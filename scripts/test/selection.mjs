@@ -41,7 +41,7 @@ export const parts = {
 export const shards = {
   console: /^other-node$|^test\/e2e\/console\//,
   versions: /^test\/(install|upgrade|deploy)\//,
-  compute: /^(compute|spark|python)$|^packages\/executors\//,
+  compute: /^(compute|spark|python)$|^packages\/executors\/|^test\/e2e\/training\//,
   faults: /^chaos$|^packages\/queue\/|^test\/(durable|model-check|postgres|schedules|simulation)\//,
   platform: /./,
 }

@@ -97,7 +97,7 @@ test('a file with labels gets its score, and a column of yes and no gets no doub
   expect(clean.result.score).toContain('39 of 40 rows')
   expect(Number(/mae ([\d.]+)/.exec(clean.result.score!)![1])).toBeCloseTo(mae, 0)
   expect(clean.result.header).toContain('INCOME')
-  expect(clean.said).not.toContain('doubt')
+  expect(clean.said).not.toContain('warning: column')
 })
 
 test.each(Object.entries(spellings))('%s gives the model of the clean file', async (name, spell) => {
@@ -166,13 +166,15 @@ test('a classifier is scored on its known labels, and the flags that train sugge
   const train = (...flags: string[]) =>
     celeriac('train', file, '--target', 'left', '--deploy', 'left', ...flags)
   const { stderr } = await train()
-  expect(stderr.match(/^doubt.*/gm)).toEqual([expect.stringMatching(/"age".*; try --null-tokens '\?'$/)])
+  expect(stderr.match(/^warning: column.*/gm)).toEqual([
+    expect.stringMatching(/"age".*; try --null-tokens '\?'$/),
+  ])
   expect(stderr).not.toContain('datasets add FILE')
-  expect((await train('--null-tokens', '?')).stderr).not.toContain('doubt')
+  expect((await train('--null-tokens', '?')).stderr).not.toContain('warning: column')
   const next = await save('later.csv', 'age,partner,left\n1,Yes,Yes\n?,No,no\n2,No,Yes\n3,No,\n4,No,maybe\n')
   const scored = await celeriac('predict', 'left', '--file', next, '-o', `${next}.csv`)
   expect(scored.stderr).toMatch(/^score on 3 of 5 rows: auc [\d.]+, accuracy 0.6667$/m)
-  expect(scored.stderr).not.toContain('doubt')
+  expect(scored.stderr).not.toContain('warning: column')
 })
 
 test('the Python runtime and a batch of a plain upload read amounts too, and so does a replaced data set', async () => {

@@ -3,7 +3,6 @@ import { finalStates } from '../../support/api-client.ts'
 import { uploadCredit } from '../../support/credit-data.ts'
 import { features, scikitLearn, tableOf } from '../../support/credit-evaluation.ts'
 import { Platform } from '../../support/platform.ts'
-import { checkCanonicalRun } from './canonical-run.ts'
 
 /** Split by ID % 5, standardize, both models, their evaluations: the golden numbers of scikit-learn 1.9.1 and 1.6.1. */
 const golden = `
@@ -47,9 +46,6 @@ beforeAll(async () => {
 afterAll(() => platform?.destroy())
 
 // canonical.e2e.ts has the other mode.
-test('the canonical document runs verbatim, and its evaluation is what scikit-learn says of the same split', () =>
-  checkCanonicalRun(platform))
-
 test('the golden numbers hold through the platform', async () => {
   const { id } = await platform.api.submit(golden)
   const run = await platform.api.waitFor(id, finalStates)

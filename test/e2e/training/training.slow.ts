@@ -188,7 +188,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
       inProcessCli(platform, 'datasets', 'add', file, '--id', '31', '--replace', ...flags)
     expect((await add()).stderr).toContain('windows-1252')
     expect((await add('--encoding', 'cp1252')).stderr).toContain("try --null-tokens '?'")
-    expect((await add('--encoding', 'cp1252', '--null-tokens', '?')).stderr).not.toContain('doubt')
+    expect((await add('--encoding', 'cp1252', '--null-tokens', '?')).stderr).not.toContain('warning')
     const { task_id: id } = await submit('/api/v1/train', {
       algorithm: 'algo_local_model_2c_l',
       dataset: 31,

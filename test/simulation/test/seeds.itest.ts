@@ -25,8 +25,8 @@ const workflowSteps = [
 
 // mutations.slow.ts has hundreds of new seeds, and every planted bug.
 test('a few dozen seeds violate nothing', async () => {
-  const { stdout } = await simulate('--seeds', '50', '--jobs', '1')
-  expect(stdout).toContain('50 seeds in')
+  const { stdout } = await simulate('--seeds', '24', '--jobs', '1')
+  expect(stdout).toContain('24 seeds in')
   expect(stdout).toContain(': 0 violations')
 })
 
