@@ -158,6 +158,16 @@ export const listCases = (
       join(platform().scratchDir, 'scored.csv'),
     ],
   ],
+  [
+    'predict <file>',
+    () => [
+      'predict',
+      'flowers',
+      join(platform().dataDir, 'iris.csv'),
+      '-o',
+      join(platform().scratchDir, 'again.csv'),
+    ],
+  ],
   ['batch-predict', () => ['batch-predict', 'breast-cancer-gbdt', '--dataset', '569']],
   ['batch-predict --watch', () => ['batch-predict', 'breast-cancer-gbdt', '--dataset', '569', '--watch']],
   ['task show', () => ['task', 'show', given.run]],

@@ -97,6 +97,7 @@ test('the end of a run shows its metrics below the operators, all on one screen'
   expect(text).toMatch(/✓ deploy_\S+ +succeeded +[\d.]+ s/)
   expect(text).toContain('11/11 finished')
   expect(text).toContain('evaluate_gbdt: The model beats the baseline')
+  expect(text.match(/^Checked: baseline/gm)).toHaveLength(1)
   expect(text).toMatch(/^metric +evaluate_logistic_regression +evaluate_gbdt$/m)
   expect(text).toMatch(/^auc +0\.99\d\d +0\.99\d\d$/m)
 })

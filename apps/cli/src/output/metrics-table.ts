@@ -61,7 +61,7 @@ export function metricsTable(run: RunView, io: TableRoom): string {
     const sentence = baselineSentence(operator.metrics, operator.values?.['baseline_label'])
     return sentence === null ? [] : wrapped(`${operator.id}: ${sentence}`, room)
   })
-  return [table, ...(sentences.length > 0 ? ['', ...sentences] : [])].join('\n')
+  return [table, ...sentences].join('\n')
 }
 
 /** The metrics that a person who has never seen them can act on. `--json` and the console have the others. */

@@ -4,7 +4,7 @@ import { rankingSchema } from '@celeriac/contracts/http'
 import { isFinalTaskState, operatorTaskStates } from '@celeriac/core'
 import { baselineSentence } from './baseline-sentence.ts'
 import { localTime } from './duration.ts'
-import { oneLine } from './legible.ts'
+import { oneLine, wrapped } from './legible.ts'
 import { rankingLines } from './ranking-lines.ts'
 import type { TableRoom } from './table.ts'
 
@@ -53,21 +53,41 @@ export function valueText(value: unknown): string {
   return text.length > longestValue ? `${text.slice(0, longestValue)}…` : text
 }
 
-function describeValue(id: string, name: string, value: unknown, io: TableRoom): string[] {
-  if (name === 'checked' && String(value).startsWith('Checked: ')) return [oneLine(`${id}: ${String(value)}`)]
+/** Without an id, all evaluations of the run share the value. */
+function describeValue(id: string | null, name: string, value: unknown, io: TableRoom): string[] {
+  const isReview = name === 'checked' && String(value).startsWith('Checked: ')
+  if (isReview) return wrapped(oneLine(`${id === null ? '' : `${id}: `}${String(value)}`), io)
+  if (id === null) return [oneLine(`${name} = ${valueText(value)}`)]
   const ranking = name === 'ranking' ? rankingSchema.safeParse(value).data : undefined
   if (ranking === undefined) return [oneLine(`${id}.${name} = ${valueText(value)}`)]
   return `${oneLine(id)}: ${[...rankingLines(ranking, io)].join('\n')}`.split('\n')
 }
 
+/** The values on which several evaluations agree, and which are therefore shown once. */
+function findSharedValues({ operators }: RunView): Map<string, unknown> {
+  const evaluations = operators.filter(({ metrics }) => baselineSentence(metrics) !== null)
+  const [first, ...others] = evaluations.map(({ values = {} }) => values)
+  return new Map(
+    Object.entries(others.length === 0 ? {} : (first ?? {})).filter(
+      ([name, value]) =>
+        ['checked', 'positive_label'].includes(name) && others.every((values) => values[name] === value),
+    ),
+  )
+}
+
 /** Leaves out the baseline's label where the sentence below the metrics quotes it. */
-export const valueLines = (run: RunView, io: TableRoom): string[] =>
-  run.operators.flatMap(
+export function valueLines(run: RunView, io: TableRoom): string[] {
+  const shared = findSharedValues(run)
+  const own = run.operators.flatMap(
     ({ id, metrics, values = {}, values_left_out: leftOut = [], values_hidden: isHidden }) =>
       Object.entries(values)
-        .filter(([name]) => name !== 'baseline_label' || baselineSentence(metrics) === null)
+        .filter(
+          ([name]) => (name !== 'baseline_label' && !shared.has(name)) || baselineSentence(metrics) === null,
+        )
         .flatMap(([name, value]) => describeValue(id, name, value, io))
         .concat(
           leftOut.map((name) => oneLine(`${id}.${name} is ${isHidden ? 'sensitive' : 'too large to show'}`)),
         ),
   )
+  return [...[...shared].flatMap(([name, value]) => describeValue(null, name, value, io)), ...own]
+}

@@ -49,7 +49,7 @@ export function runScreen(run: RunView, now: number, io: Screen): string[] {
   ]
 }
 
-/** The lines that come under the last picture: metrics, errors, and the prompt. */
+/** The lines that come under the last picture: metrics, errors, new models, and the prompt. */
 function linesBelow(run: RunView, io: Screen): number {
   if (!isFinalRunState(run.state)) return 0
   const metrics = metricsTable(run, io)
@@ -57,6 +57,8 @@ function linesBelow(run: RunView, io: Screen): number {
     (metrics === '' ? 0 : metrics.split('\n').length + 1) +
     valueLines(run, io).length +
     failureLines(run, io).length +
+    run.operators.filter(({ algo_name: name, state }) => name.endsWith('_deploy') && state === 'succeeded')
+      .length +
     1
   )
 }

@@ -23,7 +23,12 @@ test('the table of metrics ends with a sentence for each operator that has a bas
     { id: 'test', metrics: { ...scores, beats_baseline: 0 }, values: { baseline_label: 'on time' } },
     { id: 'own', metrics: { accuracy: 0.9 }, values: { baseline_label: 'late' } },
   ]
-  expect(metricsTable({ operators }, { columns: 80, paint: (_, text) => text }).split('\n\n')[1]).toBe(
+  expect(
+    metricsTable({ operators }, { columns: 80, paint: (_, text) => text })
+      .split('\n')
+      .slice(-2)
+      .join('\n'),
+  ).toBe(
     'test: The model does not clearly beat the baseline: its accuracy is 0.758, and\n  always answering "on time" gives 0.766.',
   )
   expect(valueLines({ operators }, { columns: 80 })).toEqual(['own.baseline_label = "late"'])
@@ -32,8 +37,12 @@ test('the table of metrics ends with a sentence for each operator that has a bas
 test('a ranking of models is a table, and any other value of that name stays JSON', () => {
   const entries = [{ algorithm: 'knn', score: 0.9, margin: 0.01, standing: 'best' }]
   const operators = [
-    { id: 'compare', values: { ranking: { metric: 'auc', folds: 5, entries, important_columns: [] } } },
-    { id: 'own', values: { ranking: [2, 1] } },
+    {
+      id: 'compare',
+      metrics: {},
+      values: { ranking: { metric: 'auc', folds: 5, entries, important_columns: [] } },
+    },
+    { id: 'own', metrics: {}, values: { ranking: [2, 1] } },
   ]
   expect(valueLines({ operators }, { columns: 80, paint: (_, text) => text })).toEqual([
     'compare: ranking on 5 folds of the training rows:',

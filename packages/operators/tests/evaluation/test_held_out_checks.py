@@ -174,11 +174,11 @@ def test_an_evaluation_says_what_it_could_not_check(workspace, monkeypatch):
     def describe():
         return run(workspace, "model_eval", scored.out()).raw["values"]["checked"]
 
-    assert describe().startswith("Checked: baseline, leaking columns, overlap, copies. Not checked: time order (no ")
+    assert describe().startswith("Checked: baseline, leaks, overlap, copies. Not checked: time (no ")
     with monkeypatch.context() as patch:
         patch.setattr(copies, "MOST_CELLS", 10)
         assert "Not checked: overlap, copies (too many cells)" in describe()
         patch.setattr(copies.ComparedRows, "may_repeat", Mock(side_effect=ValueError))
-        assert "Not checked: overlap, copies, time order (failed, see the log)" in describe()
+        assert "Not checked: overlap, copies, time (failed, see the log)" in describe()
     shutil.rmtree(uris.to_path(training["uri"]))
-    assert "Not checked: overlap, copies, time order (the training rows were deleted)" in describe()
+    assert "Not checked: overlap, copies, time (the training rows were deleted)" in describe()

@@ -59,7 +59,7 @@ def test_folds_get_verdicts_too(workspace, name, prefix, more):
     assert list(warnings_of(blind)) == ["no_better_than_baseline"]
     assert blind.metrics[f"baseline_{prefix}accuracy"] == pytest.approx(np.mean(LATE == "on time"))
     assert blind.metrics[f"{prefix}beats_baseline"] == 0
-    assert blind.raw["values"].pop("checked").startswith("Checked: baseline, leaking columns, overlap, copies.")
+    assert blind.raw["values"].pop("checked").startswith("Checked: baseline, leaks, overlap, copies.")
     assert blind.raw["values"] == {"positive_label": "late", "baseline_label": "on time"}
 
 

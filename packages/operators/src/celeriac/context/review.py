@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-BASELINE, LEAKS, OVERLAP, COPIES, TIME = "baseline", "leaking columns", "overlap", "copies", "time order"
+BASELINE, LEAKS, OVERLAP, COPIES, TIME = "baseline", "leaks", "overlap", "copies", "time"
 CHECKED, SAMPLED = "", "in a sample"
 FAILED, PRECEDED, TOO_LARGE = "failed, see the log", "another warning comes first", "too many cells"
 
