@@ -6,9 +6,9 @@ import type { SchemaName } from './json-output.ts'
 import { SettingOption } from './setting-options.ts'
 
 export interface CommandTraits {
-  /** The heading in `celeriac --help-all`. A subcommand is in the group of its parent. */
   /** It works, but the help leaves it out, because another command has taken its place. */
   readonly hidden?: boolean
+  /** The heading in `celeriac --help-all`. A subcommand is in the group of its parent. */
   readonly group?: 'Services' | 'Runs' | 'Data and models' | 'Fleet' | 'Accounts' | 'Tasks' | 'Maintenance'
   /** The schema of the document that `--json` prints. It is given by name, so that the command does not load it. */
   readonly json?: SchemaName

@@ -114,7 +114,7 @@ export const trainingInvalid = (problems: readonly ProblemView[]): AppError =>
 
 interface Submitted extends Requester {
   readonly document: MadeDocument
-  /** Of the document that an earlier release made of this request. */
+  /** The hash of the document that an earlier release made from this request. */
   readonly hash?: string
   readonly warnings: readonly ProblemView[]
   readonly model: SubmittedTaskView['model']

@@ -1,4 +1,4 @@
-/** What `celeriac train` says after a training: its task, an HTTP request, and the next command. */
+/** Describes the task of a training, and suggests an HTTP request and the next command. */
 import type { Client } from '@celeriac/client'
 import type { ModelSignature } from '@celeriac/contracts'
 import type { TaskView } from '@celeriac/contracts/http'
