@@ -75,7 +75,7 @@ def describe_label_range(training: dict[str, Any], target: str | None) -> dict[s
     """What a regression records of its labels, from the sidecar of its table. The scheduler reads `plausible` too."""
     column: dict[str, Any] = next((each for each in training["columns"] if each["name"] == target), {})
     low, high = column.get("min"), column.get("max")
-    if not isinstance(low, int | float) or not isinstance(high, int | float) or not 0 < high - low < 1e300:
+    if not isinstance(low, (int, float)) or not isinstance(high, (int, float)) or not 0 < high - low < 1e300:
         return {}
     margin = FAR_WIDTHS * (high - low)
     return {"label_range": {"min": low, "max": high, "plausible": [low - margin, high + margin]}}
