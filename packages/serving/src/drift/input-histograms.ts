@@ -49,7 +49,7 @@ export const listCategories = (histogram: InputHistogram): InputHistogram['categ
     ? undefined
     : [...(histogram.categories ?? []), ...histogram.rare]
 
-/** The lowest and the highest number that get no warning. `drift/bins.py` has the same rule, with its reasons. */
+/** The lowest and the highest number that get no warning. `find_limits` in Python has the same rule, with its reasons. */
 export function findLimits({ range, cuts = [], rows }: InputHistogram): readonly [number, number] {
   if (range === undefined) {
     if (cuts.length < 5) return [-Infinity, Infinity]
