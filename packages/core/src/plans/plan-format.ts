@@ -4,14 +4,16 @@ import type { DagPlan, PlanOperator } from './plan.ts'
 import { isLateReference } from '../runs/run-context.ts'
 import { placeholdersIn, type Placeholder } from '../values/template.ts'
 
-export const newestPlanFormat = 3
+export const newestPlanFormat = 4
 
 /**
- * Returns 2 for a plan that a scheduler of release 0.2 would run wrongly, because it ignores what it does not know, and 3
- * if one of 0.3 would. The database keeps such a scheduler from writing the runs of these plans.
+ * Returns 2 for a plan that a scheduler of release 0.2 would run wrongly, because it ignores what it does not know, 3 if
+ * one of 0.3 would, and 4 if one of 0.5 would. The database keeps such a scheduler from writing the runs of these plans.
  */
-export const planFormatOf = ({ timeoutMs, operators }: DagPlan): 1 | 2 | 3 =>
-  operators.some(needsFormat3) ? 3 : timeoutMs !== undefined || operators.some(needsFormat2) ? 2 : 1
+export const planFormatOf = ({ timeoutMs, operators }: DagPlan): 1 | 2 | 3 | 4 => {
+  if (operators.some(({ lock }) => lock !== undefined)) return 4
+  return operators.some(needsFormat3) ? 3 : timeoutMs !== undefined || operators.some(needsFormat2) ? 2 : 1
+}
 
 const needsFormat3 = (operator: PlanOperator): boolean =>
   operator.triggerRule === 'unless_failed' ||

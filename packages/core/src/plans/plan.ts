@@ -95,6 +95,8 @@ export interface PlanOperator extends PoolChoice {
   readonly allowFailure?: true
   /** The setups that a `finally` operator undoes, if its document names them. */
   readonly cleansUp?: readonly number[]
+  /** Present when each attempt must hold the lock of this name. */
+  readonly lock?: string
   readonly executor: string
   /** Present when an operator of the executor `dc` names its compute platform. */
   readonly platform?: string

@@ -65,4 +65,5 @@ export const migrationNames: readonly string[] = [
   '0062_call_tags',
   '0063_serving_changes',
   '0064_withdrawn_days',
+  '0065_locks',
 ]

@@ -7,6 +7,7 @@ export { datasetFiles, datasets, datasetsIdSequence, datasetWriters } from './da
 export { iris, irisDatasets } from './iris.ts'
 export { itemFailures } from './item-failures.ts'
 export { lastValues } from './last-values.ts'
+export { lockClaims } from './lock-claims.ts'
 export { looseFiles } from './loose-files.ts'
 export {
   driftCounts,
