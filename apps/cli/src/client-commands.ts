@@ -28,6 +28,7 @@ export const clientCommands: readonly CommandGroup[] = [
   [['dags'], async () => (await import('./commands/dags/dags.ts')).dagCommands],
   [['schedules'], async () => (await import('./commands/dags/schedules.ts')).scheduleCommands],
   [['backfill'], async () => (await import('./commands/dags/backfill.ts')).backfillCommands],
+  [['repair'], async () => (await import('./commands/dags/repair.ts')).repairCommand],
   [['datasets'], async () => (await import('./commands/data/datasets.ts')).datasetCommands],
   [['algorithms'], async () => (await import('./commands/dags/algorithms.ts')).algorithmCommands],
   [['models', 'predict'], async () => (await import('./commands/models/models.ts')).modelCommands],

@@ -140,6 +140,7 @@ export const operations = {
   releaseSchedule: ['POST /schedules/{name}/release', 'schedule'],
   dismissMissingIntervals: ['POST /schedules/{name}/dismiss', 'schedule'],
   listFirings: ['GET /schedules/{name}/firings', 'firingPage', { query: 'pageQuery' }],
+  repairRuns: ['POST /repairs', 'repair', { body: 'repairBody' }],
   backfillDag: ['POST /dags/{id}/backfill', 'backfill', { body: 'backfillBody' }],
   uploadDataset: ['POST /datasets', 'dataset', { body: 'file', query: 'uploadQuery' }],
   listDatasets: ['GET /datasets', 'datasetPage', { query: 'datasetPageQuery' }],

@@ -2,7 +2,8 @@
 
 -- What admits runs; see src/operations/admit-runs.ts. A function, so that the lock lives no longer than one statement
 -- of the client: a scheduler that is stopped in the middle of a transaction would hold it for all others.
--- The overall limits neither hold nor count child runs. A run of an ordered backfill waits for the run before it.
+-- The overall limits neither hold nor count child runs. A run of an ordered backfill waits for the run before it, and
+-- that of a follower for the runs of its sources.
 CREATE FUNCTION admit_runs(p_max_active int, p_limit int, p_count_open_to int)
 RETURNS TABLE (admitted json, is_waiting boolean, active_runs int, open_runs int)
 LANGUAGE plpgsql
@@ -61,13 +62,13 @@ BEGIN
 					-- The limit of the earliest run that waits holds for the DAG.
 					SELECT r.backfill_limit FROM runs r
 					WHERE r.dag_id = d.id AND r.state = 'queued' AND r.admitted_at IS NULL AND r.backfill_limit IS NOT NULL
-						AND NOT waits_for_run(r.previous_run_id)
+						AND NOT waits_for_run(r.previous_run_id) AND find_awaited_run(r.awaited_run_ids) IS NULL
 					ORDER BY r.context ->> 'due_at' LIMIT 1
 				) earliest
 				CROSS JOIN LATERAL (
 					SELECT r.id, r.created_at, r.context ->> 'due_at' AS due_at FROM runs r
 					WHERE r.dag_id = d.id AND r.state = 'queued' AND r.admitted_at IS NULL AND r.backfill_limit IS NOT NULL
-						AND NOT waits_for_run(r.previous_run_id)
+						AND NOT waits_for_run(r.previous_run_id) AND find_awaited_run(r.awaited_run_ids) IS NULL
 					ORDER BY r.context ->> 'due_at'
 					LIMIT greatest(0, earliest.backfill_limit - (
 						SELECT count(*) FROM runs a
@@ -218,6 +219,15 @@ BEGIN
 		) other
 		WHERE r.id = p_run_id
 	);
+END
+$$;
+
+-- The first of these runs whose due time has yet to succeed.
+CREATE FUNCTION find_awaited_run(p_run_ids uuid[]) RETURNS uuid
+LANGUAGE plpgsql STABLE STRICT
+AS $$
+BEGIN
+	RETURN (SELECT a.id FROM unnest(p_run_ids) AS a (id) WHERE waits_for_run(a.id) LIMIT 1);
 END
 $$;
 

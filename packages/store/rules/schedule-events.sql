@@ -18,14 +18,22 @@ BEGIN
 END
 $$;
 
--- p_facts has the optional fields of ScheduleEvent in packages/core.
+-- p_facts has the optional fields of ScheduleEvent in packages/core. A follower would run twice if it heard of a repair,
+-- or of a run that its own backfill waits for.
 CREATE FUNCTION write_events(p_listeners uuid[], p_source text, p_facts jsonb) RETURNS void
 LANGUAGE plpgsql
+SET enable_seqscan = off
 AS $$
 BEGIN
 	INSERT INTO schedule_events (id, schedule_id, source, facts, is_seen, created_at)
 	SELECT gen_random_uuid(), l.id, p_source, p_facts, false, date_trunc('milliseconds', clock_timestamp())
-	FROM unnest(p_listeners) AS l(id);
+	FROM unnest(p_listeners) AS l(id) WHERE NOT EXISTS (
+		SELECT 1 FROM runs r WHERE r.id = (p_facts ->> 'runId')::uuid AND (r.inherited ? 'isRepair' OR EXISTS (
+			SELECT 1 FROM schedules s JOIN runs w ON w.schedule_name = s.name
+			WHERE s.id = l.id AND w.state = 'queued' AND w.awaited_run_ids IS NOT NULL AND w.admitted_at IS NULL
+				AND w.awaited_run_ids && ARRAY[r.id, r.original_id] AND is_whole_run(w)
+		))
+	);
 END
 $$;
 

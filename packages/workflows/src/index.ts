@@ -1,4 +1,5 @@
 export { backfill, type BackfillDeps } from './backfill/backfill.ts'
+export { repair } from './backfill/repair.ts'
 export { changeRuns, type ChangeRunsDeps, runChangesAudit } from './bulk/change-runs.ts'
 export { listDagViews, readDagGrid } from './grid/dag-grid.ts'
 export { Beat } from './beat/beat.ts'

@@ -7,16 +7,20 @@ import { renderTable } from './table.ts'
 type Item = BackfillView['items'][number]
 
 const utcTime = (instant: string): string => instant.slice(0, 19).replace('T', ' ')
-const shortest = (instant: string): string => instant.replace('.000Z', 'Z')
+/** In a form that `--due`, `--from` and `--to` accept. */
+export const formatDueTime = (instant: string): string => instant.replace('.000Z', 'Z')
 const maxNamedIntervals = 3
 
 /** Such as `2026-01-30T02:00:00Z to 2026-01-31T02:00:00Z`. */
 export function describeIntervals(intervals: MissingIntervalsView['intervals']): string {
   const named = intervals
     .slice(0, maxNamedIntervals)
-    .map(({ start, end }) => `${shortest(start)} to ${shortest(end)}`)
+    .map(({ start, end }) => `${formatDueTime(start)} to ${formatDueTime(end)}`)
   return named.join(', ') + (intervals.length > maxNamedIntervals ? ' and more' : '')
 }
+
+export const describeDueTimes = (times: readonly string[]): string =>
+  `due ${times.slice(0, maxNamedIntervals).map(formatDueTime).join(', ')}${times.length > maxNamedIntervals ? ' and more' : ''}`
 
 /** The arguments of `celeriac` that fill missing intervals. */
 export const formatBackfill = ({
@@ -26,7 +30,7 @@ export const formatBackfill = ({
   to,
   reprocess,
 }: Record<keyof MissingIntervalsView['backfill'], string>): string =>
-  `backfill ${shellWord(dag)}${schedule === dag ? '' : ` --schedule ${shellWord(schedule)}`} --from ${shortest(from)} --to ${shortest(to)} --reprocess ${reprocess}`
+  `backfill ${shellWord(dag)}${schedule === dag ? '' : ` --schedule ${shellWord(schedule)}`} --from ${formatDueTime(from)} --to ${formatDueTime(to)} --reprocess ${reprocess}`
 
 export const backfillTable = ({ items }: BackfillView, io: Io): string =>
   renderTable<Item>(
@@ -53,11 +57,13 @@ export function backfillSummary(view: BackfillView): string[] {
   const failed = kept.filter(({ state }) => state === 'failed' || state === 'cancelled').length
   const unknown = kept.filter((item) => item.is_unknown).length
   const covered = kept.filter((item) => item.is_covered).length
+  const waiting = items.filter((item) => item.waits_for_sources).length
   const overlapping = items.filter((item) => item.overlaps !== undefined)
   const pace = view.is_ordered ? 'each after the one before has succeeded' : `${view.max_active} at a time`
   const how = made === 0 ? '' : ` (${pace}, in the pool ${view.pool})`
   return [
     `${view.dag_name} v${view.dag_version}: ${made} ${isPlan ? 'to run' : 'submitted'}${how}, ${kept.length} kept`,
+    ...(waiting > 0 ? [`${waiting} will start once the open runs of their sources have succeeded`] : []),
     ...(covered > 0
       ? [
           `${covered} already covered by runs with other intervals, or by deleted runs; --reprocess all runs them anyway`,

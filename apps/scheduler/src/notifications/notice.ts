@@ -19,6 +19,8 @@ const wording: Readonly<Record<NotifiedEvent, { readonly type: string; readonly 
   approval: { type: 'run.approval_requested', verb: 'is waiting for approval' },
 }
 
+const outdatedWording = { type: 'run.outdated', verb: 'is outdated' }
+
 const maskText = (text: string): string => hideSecrets(maskKnownSecrets(text))
 
 /** All teams share the targets, so a private team's notice leaves out the texts that may quote its data. */
@@ -38,7 +40,8 @@ export function noticeOf(
   publicUrl: string | null,
 ): Notice {
   if (run.firing !== undefined) return firingNotice({ id, runId, event, run, createdAt }, run.firing)
-  const { type, verb: usualVerb } = wording[event]
+  const schedule = run.outdatedSchedule
+  const { type, verb: usualVerb } = schedule === undefined ? wording[event] : outdatedWording
   const verb = event === 'failure' && run.isTimedOut ? 'timed out' : usualVerb
   const approval = run.approval && approvalData(runId, run.approval)
   const operators = run.operators.map((each) => ({
@@ -56,6 +59,7 @@ export function noticeOf(
     ...(run.isTimedOut && { timed_out: true }),
     ...(run.parentRunId !== undefined && { parent_run_id: run.parentRunId }),
     ...(approval && { approval }),
+    ...(schedule !== undefined && { schedule, repair_command: `celeriac repair ${shellWord(schedule)}` }),
     due_at: run.dueAt,
     created_at: isoOf(run.createdAt),
     finished_at: isoOrNull(run.finishedAt),
@@ -66,6 +70,7 @@ export function noticeOf(
   const due = run.dueAt === null ? '' : `Due:      ${run.dueAt}\n`
   const paragraphs = [
     `A run of ${what} (version ${run.dagVersion}) ${verb}.`,
+    ...(data.repair_command === undefined ? [] : [aboutOutdated(data.repair_command)]),
     ...(approval ? approvalText(approval) : []),
     `Run:      ${runId}\nState:    ${run.state}\n${due}Accepted: ${data.created_at}\nFinished: ${data.finished_at ?? 'not yet'}`,
     ...operators.map(operatorText),
@@ -79,6 +84,9 @@ export function noticeOf(
 
 const aboutBackfill =
   'Further failures of this backfill are not notified. To list them, repeat the backfill command with --plan.'
+
+const aboutOutdated = (command: string): string =>
+  `A source has changed since the run read it. To list all runs that this has outdated: ${command} --plan`
 
 const aboutChild = (parentRunId: string): string =>
   `The run ${parentRunId} started it. Its other child runs of this DAG are not notified of this event. To list them: celeriac runs --parent ${parentRunId}`

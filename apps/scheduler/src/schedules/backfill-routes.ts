@@ -1,7 +1,13 @@
-import { backfillBodySchema, backfillSchema } from '@celeriac/contracts'
+import {
+  backfillBodySchema,
+  backfillSchema,
+  repairBodySchema,
+  repairSchema,
+  type RepairView,
+} from '@celeriac/contracts'
 import type { JsonObject } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
-import { backfill, type BackfillDeps } from '@celeriac/workflows'
+import { backfill, repair, type BackfillDeps } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { dagParams } from '../http/path-params.ts'
 import { defineRoute, ok, type Route } from '../http/route.ts'
@@ -69,5 +75,26 @@ export const backfillRoutes: readonly Route<BackfillDeps>[] = [
     },
     handle: ({ params, body, caller }, deps) =>
       ok(backfill({ idOrName: params.id, submittedBy: nameOf(caller), ...body }, deps)),
+  }),
+  defineRoute('POST /api/v1/repairs', {
+    operationId: 'repairRuns',
+    tag: 'runs',
+    reads: 'in_handler',
+    summary: 'Repeats the runs whose sources have changed, each after its sources.',
+    description: 'Safe to repeat. One request makes up to 1,000 runs, which count as a backfill.',
+    access: 'editor',
+    ownership: 'in_handler',
+    audit: {
+      action: 'run.repair',
+      text: 'outdated runs were repeated',
+      isChange: ({ dry_run: isPlan }) => isPlan !== true,
+      target: () => 'repair',
+      details: (answer) => ({ runs: (answer as RepairView).items.flatMap(({ new_run_id: id }) => id ?? []) }),
+    },
+    body: jsonBody(repairBodySchema),
+    answers: { 200: { description: 'The outcome, or planned outcome, for each run', schema: repairSchema } },
+    errors: ['NOT_FOUND_SCHEDULE'],
+    takesWork: true,
+    handle: ({ body, caller }, deps) => ok(repair({ ...body, submittedBy: nameOf(caller) }, deps)),
   }),
 ]

@@ -17,8 +17,9 @@ const kinds = {
   skipped_events: '`count` firings of the schedule `subject` were skipped, and used up their events',
   held_schedule: 'the schedule `subject` waits for a due time that failed; `count` firings wait behind it',
   missing_sources:
-    '`count` due times of the schedule `subject` wait for `intervals` that the DAG `source` has not covered',
-  stale_runs: '`count` runs of the schedule `subject` ended before a source last ran for their `intervals`',
+    '`count` due times of the schedule `subject` wait for `intervals` that the DAG `source` has not covered; with `run_id`, they belong to a backfill',
+  stale_runs:
+    '`count` runs of the schedule `subject` have read a source that has changed since, or an outdated run',
   missing_intervals: 'no run has covered `count` due times of the schedule `subject`',
   parked_messages: '`count` messages are parked',
   undelivered_notifications: '`count` notifications did not reach the target `subject`',
@@ -60,6 +61,7 @@ const itemSchema = z.object({
   version: z.number().int().optional().describe('The version of the model.'),
   source: z.string().optional().describe('The DAG that the schedule waits for.'),
   intervals: missingIntervalsSchema.shape.intervals.optional(),
+  due_times: z.array(instantSchema).optional().describe('The first 100 due times of the outdated runs.'),
   backfill: missingIntervalsSchema.shape.backfill.optional(),
 })
 export const attentionItemSchema = named('AttentionItem', itemSchema.extend({}))

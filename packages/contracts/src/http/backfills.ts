@@ -101,6 +101,10 @@ export const backfillSchema = named(
         run_id: z.string().nullable().describe('Its latest run, if there is one.'),
         state: z.enum(runStates).nullable(),
         is_backfill: z.boolean().describe('Whether a backfill created that run.'),
+        waits_for_sources: z
+          .boolean()
+          .optional()
+          .describe('True: its run waits for open runs of its sources.'),
         is_covered: z
           .boolean()
           .optional()

@@ -45,6 +45,8 @@ export interface AdmissionFacts {
   readonly backfill?: { readonly active: number; readonly limit: number }
   /** Present while a run of an ordered backfill waits for the due time of this run to succeed. */
   readonly previousRunId?: string
+  /** Present while a run of a backfill waits for this due time of a source to succeed. */
+  readonly awaited?: { readonly dag: string; readonly dueAt: string | null }
   /** Who claimed the run's partition last; null: nobody ever. */
   readonly owner: { readonly name: string; readonly claimedAt: Instant } | null
 }

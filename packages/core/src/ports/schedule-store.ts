@@ -154,6 +154,32 @@ export interface ScheduledTask {
   readonly createdAt: Instant
 }
 
+/** A run of a follower has read this interval of a source, which has changed since. */
+export interface OutdatedRead extends Interval {
+  readonly scheduleName: string
+  readonly dagId: string
+  /** Retention may have deleted the run. */
+  readonly runId: string
+  /** False for a run that has the schedule's sources, but perhaps other values. */
+  readonly isOwn: boolean
+  readonly context: RunContext
+  readonly source: string
+  /** The sources that the run has changed in its turn. */
+  readonly writes: readonly string[]
+  readonly outdatedAt: Instant
+  /** The run that changed the source, if it has succeeded. */
+  readonly changedBy: string | null
+}
+
+/** Backfill runs of a schedule wait for a run of `source` that has failed or was cancelled. The earliest stands for them. */
+export interface StuckBackfill {
+  readonly scheduleName: string
+  readonly source: string
+  readonly count: number
+  readonly runId: string
+  readonly dueAt: string
+}
+
 /**
  * Schedules and their firings. Each method is one transaction, and the database's clock is the only one that counts.
  * A due time of an entry is fired once, whoever asks and how often: the firing, the run or task that it starts and the
@@ -246,6 +272,13 @@ export interface ScheduleStore {
   releaseSchedule(blocker: { readonly scheduleId: string; readonly dueAt: Instant }): Promise<boolean>
   /** Deletes seen events of DAG sources that are older, and the events of entries that no longer listen. Returns how many. */
   deleteOldEvents(batch: { readonly olderThanMs: number; readonly limit: number }): Promise<number>
+  /** The reads that a change has outdated, also by way of other followers. The earliest due time comes first. */
+  listOutdatedReads(limit: number): Promise<readonly OutdatedRead[]>
+  /** Queues the notifications for outdated reads that have had none. */
+  notifyOutdatedReads(): Promise<void>
+  /** Forgets what older runs have read. Returns how many reads that were. */
+  deleteOldReads(batch: { readonly olderThanMs: number; readonly limit: number }): Promise<number>
+  listStuckBackfills(): Promise<readonly StuckBackfill[]>
   /** All entries that have sources, enabled or not. */
   listEventSchedules(): Promise<readonly ScheduleRecord[]>
   /** Whether the newest version of any DAG writes the data set. Reads every such plan. */

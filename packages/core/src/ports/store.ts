@@ -110,6 +110,8 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'>, Omit<Run
   readonly scheduleName?: string | undefined
   /** A backfill run is not admitted until this run, or another one for its due time, has succeeded. */
   readonly previousRunId?: string | undefined
+  /** Runs of its sources, for each of which it waits in the same way. It then reads the data sets that they wrote. */
+  readonly awaitedRunIds?: readonly string[] | undefined
   readonly replacement?: Replacement | undefined
   readonly datasets: Readonly<Record<string, JsonValue>>
   readonly idempotencyKey: string | null

@@ -41,6 +41,8 @@ export interface NotifiedRun {
   readonly isBackfill?: true
   /** Present when a schedule could not start the run, or not by its deadline. The id is then that of the firing or event, and no run exists. */
   readonly firing?: { readonly schedule: string; readonly code: string; readonly message: string }
+  /** Present for the event `doubt` if a source of this schedule has changed since the run read it. */
+  readonly outdatedSchedule?: string
   /** Present when the run had exceeded its timeout. */
   readonly isTimedOut?: true
   /** Present for a child run. Of the children that one run starts of a DAG, only the first is notified. */

@@ -34,6 +34,8 @@ export interface RunOrigin {
   readonly movesAliases?: boolean
   /** A version that predicts something else than the serving one, or is clearly worse, waits for a person's consent. */
   readonly asksFirst?: true
+  /** It repeats an outdated run. The repair also repeats its followers, so it causes no events. */
+  readonly isRepair?: true
 }
 
 /** Marks a new run that stands in for a finished one, and so follows that run's rules. */

@@ -79,6 +79,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'sources_out_of_step',
   'sources_never_agree',
   'empty_interval',
+  'missing_sources',
   'repeated_interval',
   // These need the other DAGs and schedules of the server.
   'event_cycle',

@@ -76,6 +76,12 @@ function admissionReason({ run, admission, maxActiveRuns }: Facts): Reason | nul
       `the run is waiting: the schedule has after: previous, and the backfill's run ${admission.previousRunId} has not succeeded`,
       { ...details, previous_run_id: admission.previousRunId },
     )
+  if (admission.awaited !== undefined)
+    return reason(
+      'run_waits_for_source',
+      `the run is waiting: its source ${admission.awaited.dag} has not succeeded for the due time ${admission.awaited.dueAt}`,
+      { ...details, source: admission.awaited.dag, due_at: admission.awaited.dueAt },
+    )
   if (dagLimit !== null && activeOfDag >= dagLimit)
     return reason(
       'run_waits_for_dag_limit',
@@ -183,6 +189,7 @@ const next: Partial<Readonly<Record<ReasonCode, string>>> = {
   run_waits_for_backfill_limit: 'a backfill run of the DAG finishes',
   run_waits_for_previous:
     'that run succeeds; if it has failed, rerun it, replace it or backfill its due time',
+  run_waits_for_source: 'that due time succeeds; if it has failed, backfill it with --reprocess failed',
   run_waits_for_admission: soon,
   run_not_taken_up: soon,
   engine_behind: 'the engine catches up; more schedulers would share the load',

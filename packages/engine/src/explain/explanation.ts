@@ -6,6 +6,8 @@ export const reasonCodes = {
   run_waits_for_overall_limit: 'The installation has reached the `CELERIAC_MAX_ACTIVE_RUNS` limit.',
   run_waits_for_backfill_limit: "The DAG's backfill runs have reached the `--max-active` limit.",
   run_waits_for_previous: 'The run belongs to an ordered backfill, whose previous run has not succeeded.',
+  run_waits_for_source:
+    'The run belongs to a backfill or repair, and a run of one of its sources has not succeeded.',
   run_waits_for_admission: 'The run is within the limits; a scheduler admits it at its next check.',
   run_not_taken_up: 'The run may start; the engine that owns its partition has not picked it up yet.',
   engine_behind: 'The engine is behind: it has a backlog of events, or is at capacity.',

@@ -66,4 +66,5 @@ export const migrationNames: readonly string[] = [
   '0063_serving_changes',
   '0064_withdrawn_days',
   '0065_locks',
+  '0066_source_reads',
 ]

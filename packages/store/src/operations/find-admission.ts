@@ -1,4 +1,4 @@
-import type { Instant } from '@celeriac/core'
+import type { AdmissionFacts, Instant } from '@celeriac/core'
 import type { Operation, Statement } from '../database.ts'
 import { isUuid } from '../uuid.ts'
 
@@ -34,6 +34,10 @@ const statement: Statement = {
       r.backfill_limit,
       case when waits_for_run(r.previous_run_id) then r.previous_run_id end as previous_run_id,
       (
+        select json_build_object('dag', (select name from dags where id = a.dag_id), 'dueAt', a.context ->> 'due_at')
+        from runs a where a.id = (select find_awaited_run(r.awaited_run_ids))
+      ) as awaited,
+      (
         select count(*)::int from runs a
         where r.backfill_limit is not null and a.dag_id = r.dag_id and a.backfill_limit is not null
           and (a.state in ('running', 'cancelling') or (a.state = 'queued' and a.admitted_at is not null))
@@ -53,6 +57,7 @@ interface Row {
   readonly backfill_limit: number | null
   readonly active_backfills: number
   readonly previous_run_id: string | null
+  readonly awaited: NonNullable<AdmissionFacts['awaited']> | null
   readonly owner: string | null
   readonly claimed_at: Instant | null
 }
@@ -72,6 +77,7 @@ export const findAdmission: Operation<'findAdmission'> = async (database, { runI
       backfill: { active: row.active_backfills, limit: row.backfill_limit },
     }),
     ...(row.previous_run_id !== null && { previousRunId: row.previous_run_id }),
+    ...(row.awaited !== null && { awaited: row.awaited }),
     owner: owner === null || claimedAt === null ? null : { name: owner, claimedAt },
   }
 }

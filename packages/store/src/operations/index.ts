@@ -127,6 +127,12 @@ export {
   readClock,
 } from './schedules/find-schedules.ts'
 export { fireSchedule } from './schedules/fire-schedule.ts'
+export {
+  deleteOldReads,
+  listOutdatedReads,
+  listStuckBackfills,
+  notifyOutdatedReads,
+} from './schedules/source-reads.ts'
 export { listHeldFirings, releaseFirings } from './schedules/held-firings.ts'
 export {
   dismissMissingIntervals,

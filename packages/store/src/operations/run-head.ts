@@ -84,10 +84,15 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.trace_context !== null && { trace: row.trace_context }),
 })
 
-export const toStoredOrigin = ({ isBackfill, work, asksFirst }: RunOrigin): StoredOrigin | null =>
-  (isBackfill ?? work ?? asksFirst) === undefined
+export const toStoredOrigin = ({ isBackfill, work, asksFirst, isRepair }: RunOrigin): StoredOrigin | null =>
+  (isBackfill ?? work ?? asksFirst ?? isRepair) === undefined
     ? null
-    : { ...(isBackfill && { isBackfill }), ...(work && { work }), ...(asksFirst && { asksFirst }) }
+    : {
+        ...(isBackfill && { isBackfill }),
+        ...(work && { work }),
+        ...(asksFirst && { asksFirst }),
+        ...(isRepair && { isRepair }),
+      }
 
 export const toRunParent = ({
   runId,

@@ -33,7 +33,7 @@ import { dagVersions } from './dags.ts'
 /** With the operator task that started a child, what the database needs of its parent after that has been deleted. */
 export type StoredParent = RunParent & { readonly trigger: RunTrigger; readonly isPartial?: true }
 
-export type StoredOrigin = Pick<RunOrigin, 'isBackfill' | 'work' | 'asksFirst'>
+export type StoredOrigin = Pick<RunOrigin, 'isBackfill' | 'work' | 'asksFirst' | 'isRepair'>
 
 /** Heads of runs. Written by the owner of the run's partition only, except for the insert. */
 export const runs = pgTable(
@@ -55,6 +55,8 @@ export const runs = pgTable(
     scheduleName: text('schedule_name'),
     /** Set for a run of an ordered backfill, which waits until the due time of that run has succeeded. */
     previousRunId: uuid('previous_run_id'),
+    /** Set for the backfill of a follower, which waits in the same way for these runs of its sources. */
+    awaitedRunIds: uuid('awaited_run_ids').array(),
     isDraft: boolean('is_draft').notNull().default(false),
     /** A dry run is also a draft. */
     isDryRun: boolean('is_dry_run').notNull().default(false),
@@ -143,6 +145,9 @@ export const runs = pgTable(
       .where(
         sql`${table.state} = 'queued' and ${table.admittedAt} is null and ${table.backfillLimit} is not null`,
       ),
+    index('runs_awaiting')
+      .on(table.scheduleName)
+      .where(sql`${table.state} = 'queued' and ${table.awaitedRunIds} is not null`),
     index('runs_replacements')
       .on(table.originalId, table.createdAt, table.id)
       .where(sql`${table.coversOriginal}`),

@@ -9,12 +9,12 @@ import {
   type Occurrence,
   type RunFailureGroup,
   type Store,
+  type StuckBackfill,
   type TaskHistoryStore,
   type UnplacedWork,
   type WorkerGroup,
+  intervalOfTimes,
   mergeIntervals,
-  waitsForCoverage,
-  type ScheduleRecord,
 } from '@celeriac/core'
 import type { SetAsideWorker } from '@celeriac/engine'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
@@ -54,6 +54,7 @@ type Source = (deps: SourceDeps, window: FailureWindow) => Promise<Finding>
 /** Keeps the answer small enough to poll. Sources with more causes are reported as cut. */
 export const maxItemsPerSource = 50
 const maxStreak = 100
+const maxListedDueTimes = 100
 const maxApprovals = 200
 const schedulesAtOnce = 4
 
@@ -200,30 +201,38 @@ async function listMissingIntervals(deps: SourceDeps, { since }: FailureWindow):
   return items.toSorted((a, b) => String(a.subject).localeCompare(String(b.subject)))
 }
 
-async function listStaleRuns(follower: ScheduleRecord, store: Store): Promise<AttentionItem[]> {
-  const events = (await store.findScheduleWaits([follower.id])).get(follower.id)?.events ?? []
-  const runs = await findStaleRuns(follower, events, store)
-  if (runs[0] === undefined) return []
-  const changes = runs.map(({ event }) => event.at)
-  return [
-    {
+async function listStaleRuns({ store }: SourceDeps): Promise<Finding> {
+  const { bySchedule, isCut } = await findStaleRuns(store)
+  const items = [...bySchedule].map(([subject, stale]): AttentionItem => {
+    const changes = stale.flatMap(({ reads }) => reads.map(({ outdatedAt }) => outdatedAt))
+    return {
       kind: 'stale_runs',
-      subject: follower.name,
-      count: runs.length,
+      subject,
+      count: stale.length,
       since: isoOf(Math.min(...changes)),
       last_at: isoOf(Math.max(...changes)),
-      run_id: runs[0].id,
-      intervals: intervalViews(mergeIntervals(runs)),
-    },
-  ]
+      run_id: stale[0]?.runId,
+      intervals: intervalViews(mergeIntervals(stale.map(({ context }) => intervalOfTimes(context)))),
+      due_times: stale.slice(0, maxListedDueTimes).map(({ context }) => context.due_at),
+    }
+  })
+  return { items, isCut }
 }
+
+const toStuckItem = ({ scheduleName, source, count, runId, dueAt }: StuckBackfill): FoundItem => ({
+  kind: 'missing_sources',
+  subject: scheduleName,
+  source,
+  count,
+  since: dueAt,
+  run_id: runId,
+})
 
 /** A follower that only waits for runs which are under way needs nobody. */
 async function listFollowerItems({ store }: SourceDeps): Promise<FoundItem[]> {
   const items: FoundItem[] = []
   await inParallel(await store.listEventSchedules(), schedulesAtOnce, async (follower) => {
     if (!follower.isEnabled || items.length > maxItemsPerSource) return
-    if (waitsForCoverage(follower)) items.push(...(await listStaleRuns(follower, store)))
     for (const { source, schedule, held, missing } of (await findHolds(follower, store)).shortfalls) {
       const stuck = held.filter((each) => overlapsAny(each, missing))
       if (stuck[0] === undefined) continue
@@ -251,9 +260,11 @@ async function listFollowerItems({ store }: SourceDeps): Promise<FoundItem[]> {
 
 const schedules: Source = async (deps, window) => {
   const store = requireStore(deps)
-  const [failing, held, followers, missing, skipped] = await Promise.all([
+  const [failing, held, stale, stuck, followers, missing, skipped] = await Promise.all([
     store.listFailingSchedules(maxStreak),
     store.listHeldSchedules(),
+    listStaleRuns(deps),
+    deps.store.listStuckBackfills(),
     listFollowerItems(deps),
     listMissingIntervals(deps, window),
     store.groupSkippedEvents(window),
@@ -267,12 +278,15 @@ const schedules: Source = async (deps, window) => {
       since: isoOf(dueAt),
       ...(runId !== null && { run_id: runId }),
     })),
+    ...stale.items,
+    ...stuck.map(toStuckItem),
     ...followers,
     ...missing,
     ...skipped.groups.map((group) => toItem('skipped_events', group)),
   ]
   const isCut =
     skipped.isCut ||
+    stale.isCut === true ||
     missing.length > maxItemsPerSource ||
     failing.some(({ count }) => count >= maxStreak) ||
     missing.some(({ count }) => count >= maxCountedDueTimes)

@@ -7,13 +7,10 @@ import {
   backfillPoolChoice,
   followsPrevious,
   inheritOrigin,
-  intervalOfTimes,
   isAppError,
   spellParameters,
-  waitsForCoverage,
   type SubmissionGate,
 } from '@celeriac/core'
-import { isoOf } from '@celeriac/runtime'
 import { refuseArchivedDag } from '../dags/archive-dag.ts'
 import { findDag } from '../dags/register-document.ts'
 import type { ChangeRunDeps } from '../runs/change-run.ts'
@@ -23,7 +20,7 @@ import { planPartImpact } from '../runs/partial/part-impact.ts'
 import type { PlanDeps } from '../runs/partial/plan-run.ts'
 import { planSelection, submitSelection } from '../runs/partial/submit-selection.ts'
 import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
-import { findShortfalls, hidePrivateRuns } from '../schedules/source-coverage.ts'
+import { checkSources, describeShortfall, hidePrivateRuns } from '../schedules/source-coverage.ts'
 import type { MaterializeDeps } from '../tables/materialize-view.ts'
 import { cancelBackfill } from './cancel-backfill.ts'
 import { chooseSteps, type BackfillPlan } from './choose-steps.ts'
@@ -74,13 +71,14 @@ async function backfillView(
     max_active: Math.min(maxActive, head?.maxActiveRuns ?? Infinity),
     ...(isOrdered && { is_ordered: true }),
     dry_run: request.dry_run,
-    items: steps.map(({ context, action, latest, isUnknown, isCovered, overlaps }) => ({
+    items: steps.map(({ context, action, latest, isUnknown, isCovered, overlaps, awaitedRunIds }) => ({
       due_at: context.due_at,
       interval_start: context.interval_start,
       action,
       run_id: latest?.id ?? null,
       state: latest?.state ?? null,
       is_backfill: latest?.isBackfill ?? false,
+      ...(awaitedRunIds?.[0] !== undefined && { waits_for_sources: true }),
       ...(isCovered && { is_covered: true }),
       ...(overlaps && { overlaps: [...overlaps] }),
       ...(isUnknown && { is_unknown: true }),
@@ -92,14 +90,13 @@ async function plan(
   request: BackfillRequest,
   deps: BackfillDeps,
 ): Promise<BackfillPlan & { readonly impact?: RunImpactView }> {
-  const planned = await chooseSteps(request, deps.store)
+  const planned = await awaitSources(await chooseSteps(request, deps.store), deps)
   const { dag, steps, given } = planned
   // A plan tells of a value that an algorithm refuses, or of a missing data set, as the real request would.
   const first = steps.find(({ action }) => action === 'run')
   if (first === undefined) return planned
   const id = nextRunId(dag.dagId, first)
   const inputs = await inputsOfPlan(dag, deps)(id, given, first.context)
-  await refuseUncovered(planned, deps)
   // Missing outputs refuse the request before it has made any run.
   for (const step of steps)
     if (step.action === 'run' && step.part)
@@ -119,31 +116,34 @@ async function plan(
   return { ...planned, impact: await planImpact({ plan: dag.plan, head }, deps) }
 }
 
-const describeRun = ({ context, part }: BackfillStep) => ({
+const describeRun = ({ context, part, awaitedRunIds }: BackfillStep) => ({
+  awaitedRunIds,
   parameters: spellParameters(context.parameters, context.form),
   times: context,
   replaces: part?.replaces,
 })
 
-const maxNamedGaps = 3
-
-/** The runs of a backfill are not held, so the sources of its schedule must have covered them already. */
-async function refuseUncovered({ schedule, steps }: BackfillPlan, { store }: BackfillDeps): Promise<void> {
-  if (schedule === null || !waitsForCoverage(schedule)) return
-  const needed = steps.flatMap(({ action, context }) => (action === 'run' ? intervalOfTimes(context) : []))
-  const [first] = await findShortfalls(schedule, needed, store)
-  if (first === undefined) return
-  const { uncovered, failed } = await hidePrivateRuns(first, schedule, store)
-  const gaps = uncovered
-    .slice(0, maxNamedGaps)
-    .map(({ startAt, endAt }) => `${isoOf(startAt)} to ${isoOf(endAt)}`)
-  const more = uncovered.length > gaps.length ? ` and ${uncovered.length - gaps.length} more` : ''
+/** Each run waits for the open runs of its sources. Time that none of them is going to cover refuses the request. */
+async function awaitSources(planned: BackfillPlan, { store }: BackfillDeps): Promise<BackfillPlan> {
+  const { schedule, steps } = planned
+  if (schedule === null) return planned
+  const running = steps.filter(({ action }) => action === 'run')
+  const contexts = running.map(({ context }) => context)
+  const { awaited, unserved } = await checkSources(schedule, contexts, store)
+  if (unserved[0] === undefined) {
+    const waits = new Map(
+      running.map((step, index) => [step, { ...step, awaitedRunIds: awaited[index] ?? [] }]),
+    )
+    return { ...planned, steps: steps.map((step) => waits.get(step) ?? step) }
+  }
+  const shortfall = await hidePrivateRuns(unserved[0], schedule, store)
+  const { failed } = shortfall
   // A plain backfill keeps a failed run, so it would not close this gap.
   const advice = failed
     ? `its run ${failed.id} did not succeed, so backfill it with --reprocess failed`
     : 'backfill it first'
   throw backfillRefused(
-    `the source ${first.source.name} has not covered all of ${gaps.join(', ')}${more}; ${advice}, or give the due times with --cron (over HTTP: when) to run without it`,
+    `${describeShortfall(shortfall)}; ${advice}, or give the due times with --cron (over HTTP: when) to run without it`,
   )
 }
 
@@ -158,7 +158,7 @@ function paceOf({ schedule }: Pick<BackfillPlan, 'schedule'>, { max_active: maxA
 const half = (limit: number | null): number | null => (limit === null ? null : Math.ceil(limit / 2))
 
 /** A backfill fills the limits of open runs only by half, or the schedule itself would be refused while it lasts. */
-const halved = ({ maxOpenRuns, maxOpenRunsPerDag }: SubmissionGate): SubmissionGate => ({
+export const halveLimits = ({ maxOpenRuns, maxOpenRunsPerDag }: SubmissionGate): SubmissionGate => ({
   maxOpenRuns: half(maxOpenRuns),
   maxOpenRunsPerDag: half(maxOpenRunsPerDag),
   isAdmitted: false,
@@ -193,7 +193,7 @@ async function carryOut(
     ...(cache === false && { part: { selection: { cache } } }),
   }
   // One look of the admission at the end serves all of them.
-  const admission = { gate: () => halved(deps.admission.gate()), kick: () => undefined }
+  const admission = { gate: () => halveLimits(deps.admission.gate()), kick: () => undefined }
   const submit = async (step: BackfillStep): Promise<BackfillStep> => {
     const previous = done.findLast(({ latest }) => latest !== undefined && latest.state !== 'succeeded')
     const submission = {

@@ -2,7 +2,7 @@ import type { BackfillBody } from '@celeriac/contracts'
 import { startsOnEvents, type DagVersionRecord, type ScheduleRecord, type Store } from '@celeriac/core'
 import { timetableOf, type Timetable } from '@celeriac/dag'
 import { findSchedule } from '../schedules/dag-schedules.ts'
-import { timetableOfSchedule } from '../schedules/schedule-times.ts'
+import { findTimetable } from '../schedules/dag-sources.ts'
 import { backfillRefused } from './due-range.ts'
 
 type Dag = Pick<DagVersionRecord, 'dagId' | 'name'>
@@ -20,11 +20,11 @@ export async function chooseTimes(
   const schedule = name === undefined ? await scheduleOf(dag, store) : await findSchedule(name, store)
   if (!starts(schedule, dag))
     throw backfillRefused(`the schedule ${schedule.name} does not start ${dag.name}`)
-  if (startsOnEvents(schedule))
+  const timetable = await findTimetable(schedule, store)
+  if (timetable === null && startsOnEvents(schedule))
     throw backfillRefused(
       `the schedule ${schedule.name} starts on events and has no due times; give them, for example with --cron '@daily' (over HTTP: when)`,
     )
-  const timetable = timetableOfSchedule(schedule)
   if (timetable === null) throw backfillRefused(`the times of the schedule ${schedule.name} cannot be read`)
   return { timetable, schedule }
 }

@@ -21,6 +21,8 @@ export interface BackfillStep {
   readonly latest: Pick<DueRun, 'id' | 'state' | 'isBackfill'> | undefined
   /** Present if only some operators run. */
   readonly part?: { readonly runId: string; readonly selection: RunSelection; readonly replaces?: string }
+  /** The open runs of the schedule's sources for its time. */
+  readonly awaitedRunIds?: readonly string[]
   /** It has no run, but retention may have deleted one. */
   readonly isUnknown?: true
   /** Runs with other intervals, or deleted runs, have covered it. */

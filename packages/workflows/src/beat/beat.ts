@@ -31,6 +31,9 @@ const hourMs = 3_600_000
 export const firingRetentionMs = 30 * 24 * hourMs
 /** How long the run of one DAG source waits for the other sources of a schedule. */
 const newsRetentionMs = 90 * 24 * hourMs
+/** A correction is followed up for so long after a follower's run, even if retention has deleted that. */
+const readRetentionMs = 400 * 24 * hourMs
+const notifyOutdatedMs = 10_000
 const deleteBatch = 1_000
 
 /** What one pass did. */
@@ -56,6 +59,7 @@ export class Beat implements Service {
   readonly #loop = new Loop()
   #codec: MessageCodec | null = null
   #cleanAt = Number.NEGATIVE_INFINITY
+  #notifyAt = Number.NEGATIVE_INFINITY
   #isFailing = false
 
   constructor(deps: BeatDeps) {
@@ -88,6 +92,7 @@ export class Beat implements Service {
     this.#codec ??= await createMessageCodec()
     const { broker, taskBroker = broker } = this.#deps
     const published = await publishTasks(this.#codec, { ...this.#deps, broker: taskBroker })
+    await this.#notifyOutdated()
     await this.#cleanUp()
     const { started } = waiting
     const isMore = look.fired > 0 || started > 0 || published === publishBatch
@@ -109,6 +114,13 @@ export class Beat implements Service {
     }
   }
 
+  async #notifyOutdated(): Promise<void> {
+    const { store, clock } = this.#deps
+    if (clock.now() < this.#notifyAt) return
+    this.#notifyAt = clock.now() + notifyOutdatedMs
+    await store.notifyOutdatedReads()
+  }
+
   async #cleanUp(): Promise<void> {
     const { store, clock } = this.#deps
     if (clock.now() < this.#cleanAt) return
@@ -116,8 +128,9 @@ export class Beat implements Service {
     reportChanges(this.#deps, 'firings_deleted', firings)
     const events = await store.deleteOldEvents({ olderThanMs: newsRetentionMs, limit: deleteBatch })
     reportChanges(this.#deps, 'schedule_events_deleted', events)
+    const reads = await store.deleteOldReads({ olderThanMs: readRetentionMs, limit: deleteBatch })
     // A full batch: more are left for the next pass.
-    if (Math.max(firings, events) >= deleteBatch) return
+    if (Math.max(firings, events, reads) >= deleteBatch) return
     await store.pruneCoveredIntervals(maxGaps)
     this.#cleanAt = clock.now() + hourMs
   }

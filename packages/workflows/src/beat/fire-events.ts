@@ -20,7 +20,6 @@ import { withTrace } from '../runs/run-trace.ts'
 import { findScheduledDag } from '../schedules/coverage.ts'
 import { findPairing, type Pairing } from '../schedules/dag-sources.ts'
 import { findPartner, findShortfalls, overlapsAny } from '../schedules/source-coverage.ts'
-import { findStaleRuns } from '../schedules/stale-runs.ts'
 import { findTimesRead } from '../schedules/times-read.ts'
 import { findStarter } from '../schedules/resolve-start.ts'
 import { eventFiringId } from '../schedules/schedule-times.ts'
@@ -78,9 +77,7 @@ async function releaseCovered(
   const held = await store.listHeldFirings({ scheduleId: schedule.id, range })
   const gaps = (await findShortfalls(schedule, held, store)).flatMap(({ uncovered }) => uncovered)
   const firingIds = held.filter((each) => !overlapsAny(each, gaps)).map(({ id }) => id)
-  // An event is kept for as long as it shows that a run is out of date.
-  const kept = (await findStaleRuns(schedule, read, store)).map(({ event }) => event)
-  return store.releaseFirings({ schedule, firingIds, news: { read, kept } })
+  return store.releaseFirings({ schedule, firingIds, news: { read, kept: [] } })
 }
 
 async function requestOf(

@@ -15,8 +15,9 @@ import { isEventWhen, timetableOf, type DocumentSchedule, type Timetable } from 
 import { isoOf } from '@celeriac/runtime'
 import { isDeepStrictEqual } from 'node:util'
 import { findMainSchedule, hasValuesOf } from '../schedules/dag-schedules.ts'
-import { timetableOfSchedule } from '../schedules/schedule-times.ts'
+import { findTimetable } from '../schedules/dag-sources.ts'
 import { toWarning } from '../schedules/schedule-warnings.ts'
+import { checkSources, describeShortfall, hidePrivateRuns } from '../schedules/source-coverage.ts'
 import { findTimesRead, includesInterval } from '../schedules/times-read.ts'
 import type { Submission } from './submit-run.ts'
 
@@ -47,7 +48,7 @@ export async function chooseDueTime(
   if (due === undefined) return {}
   if (replaces !== undefined) throw refuse('a replacement has the due time of its original; leave out due_at')
   const schedule = await findSchedule(run, store)
-  const timetable = chooseTimetable(run, schedule)
+  const timetable = await chooseTimetable(run, schedule, store)
   const dueAt = due.includes('T') ? Date.parse(due) : findOnlyDueTime(due, timetable)
   const now = await store.readClock()
   // Like a backfill, a run for an old due time must not replace what later ones have deployed.
@@ -59,11 +60,15 @@ export async function chooseDueTime(
   return isOwn ? { ...chosen, scheduleName: schedule.name } : chosen
 }
 
-function chooseTimetable({ documentSchedule }: HandRun, schedule: ScheduleRecord | null): Timetable {
+async function chooseTimetable(
+  { documentSchedule }: HandRun,
+  schedule: ScheduleRecord | null,
+  store: Store,
+): Promise<Timetable> {
   const spec = documentSchedule?.spec
   // The stored schedule knows where an `every` is counted from.
   if (spec === undefined || isEventWhen(spec) || isDeepStrictEqual({ ...spec }, schedule?.spec))
-    return (schedule && timetableOfSchedule(schedule)) ?? daily
+    return (schedule && (await findTimetable(schedule, store))) ?? daily
   return timetableOf(spec, 0)
 }
 
@@ -83,8 +88,27 @@ function findOnlyDueTime(date: string, timetable: Timetable): Instant {
   return first
 }
 
+export const checkHandTimes = async (run: HandRun, head: RunHead, store: Store): Promise<ProblemView[]> => [
+  ...(await checkInterval(run, head, store)),
+  ...(await warnOfMissingSources(run, head, store)),
+]
+
+async function warnOfMissingSources(
+  run: HandRun,
+  { context }: RunHead,
+  store: Store,
+): Promise<ProblemView[]> {
+  if (context === undefined || context.interval_start === context.interval_end) return []
+  const schedule = await findSchedule(run, store)
+  if (schedule === null) return []
+  const { shortfalls } = await checkSources(schedule, [context], store)
+  const shown = await Promise.all(shortfalls.map((each) => hidePrivateRuns(each, schedule, store)))
+  const advice = 'this run reads incomplete data, and is listed as outdated once that time is loaded'
+  return shown.map((each) => toWarning('missing_sources', `${describeShortfall(each)}; ${advice}`))
+}
+
 /** Warns if the DAG reads an interval that is empty, or that another run covers too. */
-export async function checkHandTimes(run: HandRun, head: RunHead, store: Store): Promise<ProblemView[]> {
+async function checkInterval(run: HandRun, head: RunHead, store: Store): Promise<ProblemView[]> {
   const timesRead = await findTimesRead(run.dag.plan, store, run.parameters)
   if (!includesInterval(timesRead)) return []
   const { context, dagId, id } = head

@@ -58,6 +58,7 @@ export interface Submission extends PoolChoice, Omit<RunOrigin, 'trigger'> {
   readonly backfillId?: string
   readonly scheduleName?: NewRun['scheduleName']
   readonly previousRunId?: NewRun['previousRunId']
+  readonly awaitedRunIds?: NewRun['awaitedRunIds']
   readonly replacement?: Replacement
   /** The run that it replaces or repeats, and some of whose data set versions it keeps. */
   readonly redoes?: RunHead
@@ -105,7 +106,9 @@ export async function submitRun(
     backfillId: submission.backfillId,
     scheduleName: submission.scheduleName,
     previousRunId: submission.previousRunId,
+    awaitedRunIds: submission.awaitedRunIds,
     replacement: submission.replacement,
+    ...(submission.isRepair && { isRepair: true }),
     ...(submission.isDraft && { isDraft: true }),
     ...(submission.isDryRun && { isDraft: true, isDryRun: true }),
     ...(submission.movesAliases !== undefined && { movesAliases: submission.movesAliases }),

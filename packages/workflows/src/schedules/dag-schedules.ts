@@ -13,7 +13,7 @@ import { bindParameters, runTimes, type AlgorithmCatalog } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
 import { isSameValues } from '../inputs/run-inputs.ts'
 import { findStarter, resolveStart, valuesOf, type Starter } from './resolve-start.ts'
-import { timetableOfSchedule } from './schedule-times.ts'
+import { findTimetable } from './dag-sources.ts'
 
 interface Deps {
   readonly store: Store
@@ -31,20 +31,22 @@ export async function presentTimes(
   ])
   const own = schedules.filter(({ ownerDagId }) => ownerDagId !== null)
   const candidates = own.length > 0 ? own : schedules
-  const [date, other] = new Set(
-    candidates.flatMap((schedule) => timetableOfSchedule(schedule)?.dateOf(now) ?? []),
-  )
+  const timetables = await Promise.all(candidates.map((schedule) => findTimetable(schedule, store)))
+  const [date, other] = new Set(timetables.flatMap((timetable) => timetable?.dateOf(now) ?? []))
   // Schedules that disagree about the date leave it at UTC.
   return date === undefined || other !== undefined ? runTimes(now) : runTimes(now, now, () => date)
 }
 
-/** The schedule of the DAG's document, or else its only one. Only schedules with due times count. */
+/** The schedule of the DAG's document, or else its only one. One with due times comes before one that takes them from a source. */
 export async function findMainSchedule(
   dag: { readonly dagId: string; readonly name: string },
   store: Store,
 ): Promise<ScheduleRecord | null> {
-  const timed = (await store.listDagSchedules(dag)).filter((schedule) => !startsOnEvents(schedule))
-  return timed.find(({ ownerDagId }) => ownerDagId !== null) ?? (timed.length === 1 ? timed[0] : null) ?? null
+  const all = await store.listDagSchedules(dag)
+  const timed = all.filter((schedule) => !startsOnEvents(schedule))
+  const some = timed.length > 0 ? timed : all
+  const main = some.find(({ ownerDagId }) => ownerDagId !== null) ?? (some.length === 1 ? some[0] : undefined)
+  return main && (timed.length > 0 || (await findTimetable(main, store))) ? main : null
 }
 
 /** Whether a run with the given values does the schedule's work. */

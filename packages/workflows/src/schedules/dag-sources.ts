@@ -36,15 +36,21 @@ async function loadDagSource(name: string, trail: readonly string[], store: Stor
   const own = all.filter(({ ownerDagId }) => ownerDagId !== null)
   const schedules = own.length > 0 ? own : all
   const timetables: (Timetable | null)[] = []
-  for (const schedule of schedules) {
-    // A schedule on events has the times of its first DAG source.
-    const [first] = listSourceDags(schedule)
-    timetables.push(
-      timetableOfSchedule(schedule) ??
-        (first === undefined ? null : (await loadDagSource(first, [...trail, name], store)).timetable),
-    )
-  }
+  for (const schedule of schedules) timetables.push(await findTimetable(schedule, store, [...trail, name]))
   return { name, dag, schedules, timetable: haveSameTimes(timetables) ? (timetables[0] ?? null) : null }
+}
+
+/** A schedule on events has the times and the time zone of its first DAG source. Null if there are none. */
+export async function findTimetable(
+  schedule: ScheduleRecord,
+  store: Store,
+  trail: readonly string[] = [],
+): Promise<Timetable | null> {
+  const [first] = listSourceDags(schedule)
+  return (
+    timetableOfSchedule(schedule) ??
+    (first === undefined ? null : (await loadDagSource(first, trail, store)).timetable)
+  )
 }
 
 const probeStepMs = ((8 * 24 + 7) * 3_600 + 67) * 1_000

@@ -133,7 +133,7 @@ export function valuesOf({ target, ownerDagId }: ScheduleRecord, plan: DagPlan):
 }
 
 /** A firing keeps one sentence, so it has to name the value or the data set at fault. */
-function refusalOf({ code, message, details }: AppError): string {
+export function refusalOf({ code, message, details }: AppError): string {
   if (code !== 'VALIDATION_PARAMETERS_INVALID' && code !== 'VALIDATION_DATASET_MISSING') return message
   const [first] = details['problems'] as readonly { readonly message: string }[]
   return first?.message ?? message

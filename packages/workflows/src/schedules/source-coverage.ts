@@ -2,6 +2,7 @@
 import {
   findDay,
   intervalOfTimes,
+  isFinalRunState,
   mergeIntervals,
   overlaps,
   scheduledTimesOf,
@@ -11,12 +12,21 @@ import {
   waitsForCoverage,
   type Interval,
   type IntervalRun,
+  type RunTimes,
   type ScheduleEvent,
   type ScheduleRecord,
   type Store,
 } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 import { hasFailed, listScheduleRuns, maxGaps } from './coverage.ts'
-import { findPairing, listSourceDags, loadDagSources, type DagSource, type Pairing } from './dag-sources.ts'
+import {
+  compareRhythms,
+  findPairing,
+  listSourceDags,
+  loadDagSources,
+  type DagSource,
+  type Rhythms,
+} from './dag-sources.ts'
 
 /** One schedule of a source has not covered all that is needed. */
 export interface Shortfall {
@@ -46,6 +56,61 @@ export async function findShortfalls(
 ): Promise<Shortfall[]> {
   const sources = needed.length === 0 ? [] : await loadDagSources(follower, store)
   return (await Promise.all(sources.map((source) => checkSource(source, needed, store)))).flat()
+}
+
+export interface SourceCheck {
+  /** For each run, the open runs of its sources for its time. The latest comes first, since it is likely to end last. */
+  readonly awaited: readonly (readonly string[])[]
+  readonly shortfalls: readonly Shortfall[]
+  /** The shortfalls without the time of the awaited runs. */
+  readonly unserved: readonly Shortfall[]
+}
+
+/** Checks the sources of runs that somebody starts for these times. It serves followers with and without due times. */
+export async function checkSources(
+  follower: ScheduleRecord,
+  runs: readonly RunTimes[],
+  store: Store,
+): Promise<SourceCheck> {
+  const sources = await loadDagSources(follower, store)
+  const rhythms = compareRhythms(sources)
+  const awaited = runs.map((): string[] => [])
+  const shortfalls: Shortfall[] = []
+  const unserved: Shortfall[] = []
+  for (const source of sources) {
+    const needs = runs.map((times) =>
+      waitsForCoverage(follower) || source === sources[0]
+        ? intervalOfTimes(times)
+        : findPartner({ id: '', source: '', at: 0, times }, source, rhythms),
+    )
+    const needed = needs.flatMap((need) => (need !== null && need.startAt < need.endAt ? need : []))
+    const open: IntervalRun[] = []
+    for (const schedule of source.schedules.length > 0 ? source.schedules : [null]) {
+      const found = await listRuns(source, schedule, mergeIntervals(needed), store)
+      // A firing that waits has no context, and may never become a run.
+      open.push(
+        ...found.filter(({ state, context }) => !isFinalRunState(state) && context !== null).toReversed(),
+      )
+    }
+    for (const [index, need] of needs.entries())
+      awaited[index]?.push(...open.flatMap((run) => (need !== null && overlaps(run, need) ? run.id : [])))
+    for (const shortfall of await checkSource(source, needed, store)) {
+      const uncovered = subtractAll(shortfall.uncovered, open)
+      shortfalls.push(shortfall)
+      if (uncovered.length > 0) unserved.push({ ...shortfall, uncovered })
+    }
+  }
+  return { awaited, shortfalls, unserved }
+}
+
+const maxNamedGaps = 3
+
+export function describeShortfall({ source, uncovered }: Shortfall): string {
+  const gaps = uncovered
+    .slice(0, maxNamedGaps)
+    .map(({ startAt, endAt }) => `${isoOf(startAt)} to ${isoOf(endAt)}`)
+  const more = uncovered.length > gaps.length ? ` and ${uncovered.length - gaps.length} more` : ''
+  return `the source ${source.name} has not covered all of ${gaps.join(', ')}${more}`
 }
 
 const latestAt = Date.UTC(9999)
@@ -110,7 +175,7 @@ function findFirstToCome(
 export function findPartner(
   event: ScheduleEvent,
   { timetable }: DagSource,
-  pairing: Pairing,
+  pairing: Rhythms,
 ): Interval | null {
   const times = scheduledTimesOf(event)
   if (times === undefined || timetable === null) return null

@@ -1,48 +1,35 @@
-/** A due time fires once, so its run is out of date if a source covers a part of its interval afterwards. */
-import {
-  intervalOfTimes,
-  mergeIntervals,
-  overlaps,
-  type AwaitedInterval,
-  type ScheduleEvent,
-  type ScheduleRecord,
-  type Store,
-} from '@celeriac/core'
-import { findScheduledDag, listScheduleRuns, maxGaps } from './coverage.ts'
+/** The runs of followers whose sources have changed since they read them (ADR 0060). */
+import type { OutdatedRead, Store } from '@celeriac/core'
+import { isSameValues } from '../inputs/run-inputs.ts'
 
-export interface StaleRun extends AwaitedInterval {
-  /** The latest success of a source in the run's interval. */
-  readonly event: ScheduleEvent
+export const maxOutdatedReads = 20_000
+
+/** The latest outdated run of one piece of work, with the outdated reads of all its runs. */
+export interface StaleRun extends Pick<
+  OutdatedRead,
+  'scheduleName' | 'dagId' | 'runId' | 'isOwn' | 'context'
+> {
+  readonly reads: readonly OutdatedRead[]
 }
 
-/** The latest successful run of each interval, if it ended before one of these events covered that time. Oldest first. */
+/** By schedule, the earliest due time first. */
 export async function findStaleRuns(
-  follower: ScheduleRecord,
-  events: readonly ScheduleEvent[],
   store: Store,
-): Promise<StaleRun[]> {
-  const news = events
-    .toSorted((a, b) => b.at - a.at)
-    .flatMap((event) => (event.times ? { event, interval: intervalOfTimes(event.times) } : []))
-  const dag = news.length === 0 ? null : await findScheduledDag(follower, store)
-  if (dag === null) return []
-  const runs = await listScheduleRuns(
-    follower,
-    dag,
-    mergeIntervals(news.map(({ interval }) => interval)),
-    store,
-  )
-  const ids = runs.flatMap(({ id, state }) => (state === 'succeeded' ? id : []))
-  if (ids.length === 0) return []
-  const endings = new Map((await store.findGridRuns(ids)).map(({ id, finishedAt }) => [id, finishedAt]))
-  // A run that is being repeated has no ending, and the repetition reads the new data.
-  const endOf = (id: string): number => endings.get(id) ?? Infinity
-  const inOrder = runs.filter(({ id }) => endings.has(id)).toSorted((a, b) => endOf(a.id) - endOf(b.id))
-  return [...new Map(inOrder.map((run) => [run.endAt, run])).values()]
-    .flatMap(({ id, startAt, endAt }) => {
-      const event = news.find(({ interval }) => overlaps(interval, { startAt, endAt }))?.event
-      return event !== undefined && event.at > endOf(id) ? { id, startAt, endAt, event } : []
-    })
-    .toSorted((a, b) => a.endAt - b.endAt)
-    .slice(-maxGaps)
+): Promise<{ bySchedule: Map<string, StaleRun[]>; isCut: boolean }> {
+  const reads = await store.listOutdatedReads(maxOutdatedReads)
+  const byInterval = new Map<string, StaleRun[]>()
+  for (const read of reads) {
+    const { scheduleName, dagId, context } = read
+    const key = JSON.stringify([scheduleName, dagId, context.interval_start, context.due_at])
+    const known = byInterval.get(key) ?? []
+    const same = known.find(
+      (run) => (run.isOwn && read.isOwn) || isSameValues(run.context.parameters, context.parameters),
+    )
+    const run = { ...read, isOwn: read.isOwn || same?.isOwn === true, reads: [...(same?.reads ?? []), read] }
+    byInterval.set(key, [...known.filter((each) => each !== same), run])
+  }
+  const bySchedule = new Map<string, StaleRun[]>()
+  for (const run of [...byInterval.values()].flat())
+    if (bySchedule.get(run.scheduleName)?.push(run) === undefined) bySchedule.set(run.scheduleName, [run])
+  return { bySchedule, isCut: reads.length === maxOutdatedReads }
 }

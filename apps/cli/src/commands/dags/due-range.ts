@@ -1,6 +1,6 @@
 /** The range of due times by which `dags grid`, `dags rerun` and `dags cancel` choose runs. */
 import type { Client } from '@celeriac/client'
-import { findDay, zoneClock } from '@celeriac/core'
+import { findDay, sourcesOf, startsOnEvents, zoneClock, type JsonObject } from '@celeriac/core'
 import { InvalidArgumentError, Option } from 'commander'
 import { usageFault } from '../../cli-fault.ts'
 import type { CliCommand } from '../../define-command.ts'
@@ -70,9 +70,14 @@ export async function readDueRange(
   }
 }
 
-/** The document's own schedule takes precedence, as in a backfill. */
+/** The document's own schedule takes precedence, and one on events has the zone of its first DAG source, as in a backfill. */
 async function listZones(client: Client, dag: string): Promise<string[]> {
   const { schedules } = await client.getDagGrid(dag, { limit: 1 })
   const own = schedules.filter(({ origin }) => origin === 'document')
-  return [...new Set((own.length > 0 ? own : schedules).map(zoneOf))]
+  const zones = (own.length > 0 ? own : schedules).map(async (schedule) => {
+    const follower = { spec: schedule.when as JsonObject }
+    const source = startsOnEvents(follower) ? sourcesOf(follower).find((each) => 'dag' in each) : undefined
+    return source === undefined ? [zoneOf(schedule)] : listZones(client, source.dag).catch(() => ['UTC'])
+  })
+  return [...new Set((await Promise.all(zones)).flat())]
 }

@@ -4,7 +4,7 @@ import { printResult, type AddCommands, type RemoteFlags } from '../../cli.ts'
 import { connect, loadTeam } from '../../client/connect.ts'
 import { defineClientCommand } from '../../define-command.ts'
 import type { Io } from '../../io.ts'
-import { describeIntervals, formatBackfill } from '../../output/backfill-lines.ts'
+import { describeDueTimes, describeIntervals, formatBackfill } from '../../output/backfill-lines.ts'
 import { localTime } from '../../output/duration.ts'
 import { oneLine } from '../../output/legible.ts'
 import { wholeNumber } from '../options.ts'
@@ -69,13 +69,13 @@ const wordings: Record<
     `schedule ${subject} is held by a failed due time, with ${counted(count, 'firing')} waiting`,
     run === undefined ? `schedules release ${quoted(subject)}` : `rerun ${run}`,
   ],
-  missing_sources: ({ subject, source, count }) => [
-    `schedule ${subject} holds ${counted(count, 'due time')}, because intervals of ${source} are missing`,
-    `explain ${quoted(subject)}`,
+  missing_sources: ({ subject, source, count, run_id: run }) => [
+    `${run === undefined ? 'schedule' : 'a backfill of'} ${subject} holds ${counted(count, 'due time')}, because intervals of ${source} are missing`,
+    `explain ${quoted(run ?? subject)}`,
   ],
-  stale_runs: ({ subject, count, run_id: run }) => [
-    `schedule ${subject} has ${counted(count, 'run')} whose sources have run since; backfill that time with --reprocess all`,
-    `status ${run}`,
+  stale_runs: ({ subject, count }) => [
+    `schedule ${subject} has ${counted(count, 'outdated run')}, because a source has changed`,
+    `repair ${quoted(subject)}`,
   ],
   missing_intervals: ({ subject, count, backfill }) => [
     `schedule ${subject} has not covered ${counted(count, 'due time')}`,
@@ -121,9 +121,8 @@ function describeAttention(
 ): string {
   const lines = items.flatMap((item) => {
     const [what, next] = wordings[item.kind](item)
-    const reason = [item.code, item.message, describeIntervals(item.intervals ?? [])]
-      .filter(Boolean)
-      .join(': ')
+    const times = item.due_times ? describeDueTimes(item.due_times) : describeIntervals(item.intervals ?? [])
+    const reason = [item.code, item.message, times].filter(Boolean).join(': ')
     return [
       oneLine(item.team === undefined ? what : `${what} (team ${item.team})`) +
         (item.since === null ? '' : paint('dim', `  since ${localTime(item.since)}`)),

@@ -85,8 +85,8 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
   },
   failed_firings: { icon: CalendarX, tone: 'bad', next: schedule },
   skipped_events: { icon: CalendarX, tone: 'warn', next: schedule },
-  missing_sources: { icon: CalendarClock, tone: 'warn', next: schedule },
-  stale_runs: { icon: CalendarClock, tone: 'warn', next: (item) => run(item) ?? schedule(item) },
+  missing_sources: { icon: CalendarClock, tone: 'warn', next: schedule, example: run },
+  stale_runs: { icon: CalendarClock, tone: 'warn', next: schedule },
   held_schedule: { icon: CalendarClock, tone: 'warn', next: schedule, example: run },
   missing_intervals: { icon: CalendarX, tone: 'warn', next: schedule },
   undelivered_notifications: {

@@ -14,6 +14,7 @@ import { Card } from '../../ui/page.tsx'
 import { usePointedRow, useSteadyRows } from '../../ui/steady-rows.ts'
 import { AcknowledgeDialog, type Choice } from './acknowledge-dialog.tsx'
 import { Cause } from './cause.tsx'
+import { RepairDialog } from './repair-dialog.tsx'
 import styles from './home.module.css'
 import { useTeam } from '../../app/teams.tsx'
 
@@ -27,6 +28,7 @@ export function Attention() {
     everyMs: 10_000,
   })
   const [choice, choose] = useState<Choice | null>(null)
+  const [repaired, setRepaired] = useState<string | null>(null)
   const again = useRunAgainDialog()
   const acknowledged = attention.data?.items.filter((item) => item.acknowledgement !== undefined) ?? []
   return (
@@ -49,7 +51,13 @@ export function Attention() {
     >
       <Loaded from={attention}>
         {(view) => (
-          <Causes view={view} isStale={attention.isError} onChoose={choose} onRunAgain={again.open} />
+          <Causes
+            view={view}
+            isStale={attention.isError}
+            onChoose={choose}
+            onRunAgain={again.open}
+            onRepair={setRepaired}
+          />
         )}
       </Loaded>
       {acknowledged.length > 0 && (
@@ -57,12 +65,19 @@ export function Attention() {
           <summary>{t('acknowledge.list', { shown: acknowledged.length })}</summary>
           <ul className={styles['causes']}>
             {acknowledged.map((item) => (
-              <Cause key={item.id} item={item} onChoose={choose} onRunAgain={again.open} />
+              <Cause
+                key={item.id}
+                item={item}
+                onChoose={choose}
+                onRunAgain={again.open}
+                onRepair={setRepaired}
+              />
             ))}
           </ul>
         </details>
       )}
       {choice !== null && <AcknowledgeDialog choice={choice} days={days} onClose={() => choose(null)} />}
+      {repaired !== null && <RepairDialog schedule={repaired} onClose={() => setRepaired(null)} />}
       {again.dialog}
     </Card>
   )
@@ -74,6 +89,7 @@ interface CausesProps {
   readonly isStale: boolean
   readonly onChoose: (choice: Choice) => void
   readonly onRunAgain: (run: { readonly runId: string }) => void
+  readonly onRepair: (schedule: string) => void
 }
 
 /** Unlike the id, this stays the same when another failure joins the item. */
@@ -87,7 +103,7 @@ const describeCause = ({
   source,
 }: AttentionItem): string => JSON.stringify([kind, subject, operator, code, version, since, source])
 
-function Causes({ view: { items, unknown, cut, at }, isStale, onChoose, onRunAgain }: CausesProps) {
+function Causes({ view: { items, unknown, cut, at }, isStale, ...actions }: CausesProps) {
   const { t, i18n } = useTranslation('home')
   const { short } = useFormats()
   const listOf = (sources: AttentionView['cut']): string =>
@@ -127,7 +143,7 @@ function Causes({ view: { items, unknown, cut, at }, isStale, onChoose, onRunAga
           </li>
         ))}
         {lines.map(({ key, row, isGone }) => (
-          <Cause key={key} item={row} isGone={isGone} onChoose={onChoose} onRunAgain={onRunAgain} />
+          <Cause key={key} item={row} isGone={isGone} {...actions} />
         ))}
       </ul>
       {cut.length > 0 && <Note tone="warn">{t('attention.cut', { sources: listOf(cut) })}</Note>}

@@ -19,9 +19,10 @@ interface CauseProps {
   readonly isGone?: boolean
   readonly onChoose: (choice: Choice) => void
   readonly onRunAgain: (run: { readonly runId: string }) => void
+  readonly onRepair: (schedule: string) => void
 }
 
-export function Cause({ item, isGone = false, onChoose, onRunAgain }: CauseProps) {
+export function Cause({ item, isGone = false, onChoose, onRunAgain, onRepair }: CauseProps) {
   const { t } = useTranslation('home')
   const { number } = useFormats()
   const { kind, subject, count, since, last_at: lastAt, operator_id: operator, version } = item
@@ -91,6 +92,10 @@ export function Cause({ item, isGone = false, onChoose, onRunAgain }: CauseProps
         {kind === 'failed_runs' && count === 1 && runId !== undefined ? (
           <Button icon={RotateCw} whyNot={whyNot} onPress={() => onRunAgain({ runId })}>
             {t('attention.again')}
+          </Button>
+        ) : kind === 'stale_runs' && subject !== null ? (
+          <Button icon={RotateCw} whyNot={whyNot} onPress={() => onRepair(subject)}>
+            {t('kind.stale_runs.next')}
           </Button>
         ) : (
           <LinkButton {...next(item)}>{t(`kind.${kind}.next`, { count })}</LinkButton>

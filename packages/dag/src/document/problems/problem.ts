@@ -85,6 +85,7 @@ export const problemCodes = {
   ),
   sources_never_agree: warning('The DAG sources of `schedule.after` are never due on the same date.'),
   empty_interval: warning('The DAG reads its interval, and the run was started by hand without a due time.'),
+  missing_sources: warning('The run was started by hand, and a source has not covered its interval.'),
   repeated_interval: warning('The DAG reads its interval, and another run covers the same time.'),
   unknown_source: error('`schedule.after` names a DAG, data set or model that does not exist.'),
   event_cycle: error(

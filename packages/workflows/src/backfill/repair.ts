@@ -1,0 +1,183 @@
+/**
+ * Repeats outdated runs as one backfill across DAGs. Each new run waits for those of its sources, and takes its due time off
+ * the list while it is open. So no process has to stay with a repair, and one that was cut off is finished by sending it again.
+ */
+import type { RepairBody, RepairView } from '@celeriac/contracts'
+import {
+  AppError,
+  backfillPoolChoice,
+  inheritTimes,
+  intervalOfTimes,
+  isAppError,
+  isFinalRunState,
+  overlaps,
+  readPinNotes,
+  spellParameters,
+  toPinNotes,
+  type DagVersionRecord,
+  type JsonObject,
+  type OutdatedRead,
+  type Store,
+} from '@celeriac/core'
+import { derivedId } from '@celeriac/runtime'
+import { findDag } from '../dags/register-document.ts'
+import { inputsOfPlan } from '../inputs/run-inputs.ts'
+import { planImpact } from '../runs/impact/plan-impact.ts'
+import { submitRun } from '../runs/submit-run.ts'
+import { findSchedule } from '../schedules/dag-schedules.ts'
+import { refusalOf, valuesOf } from '../schedules/resolve-start.ts'
+import { checkSources } from '../schedules/source-coverage.ts'
+import { findStaleRuns, type StaleRun } from '../schedules/stale-runs.ts'
+import { findReadRefusal, requireReader } from '../teams/admit-reads.ts'
+import { requireDagOwner } from '../teams/admit-writes.ts'
+import { halveLimits, type BackfillDeps } from './backfill.ts'
+
+type Item = RepairView['items'][number]
+type Request = RepairBody & { readonly submittedBy: string }
+
+/** An outdated run that has had its turn. Without a new run, those that read it cannot be repaired either. */
+interface Handled {
+  readonly run: StaleRun
+  readonly newRunId: string | undefined
+}
+
+const maxRuns = 1_000
+
+/** Throws NOT_FOUND_SCHEDULE and AUTH_FORBIDDEN for the named schedule. What stops a single run is its refusal. */
+export async function repair(request: Request, deps: BackfillDeps): Promise<RepairView> {
+  const { schedule: name, dry_run: isPlan } = request
+  if (name !== undefined) await requireReader([{ kind: 'schedule', name }], deps)
+  if (name !== undefined) await findSchedule(name, deps.store)
+  const { bySchedule, isCut } = await findStaleRuns(deps.store)
+  const handled: Handled[] = []
+  const items: Item[] = []
+  let hasMore = isCut
+  for (const [scheduleName, all] of orderChain(bySchedule, name)) {
+    const isHidden = (await findReadRefusal({ kind: 'schedule', name: scheduleName }, deps)) !== null
+    const runs = isHidden ? all : all.slice(0, maxRuns - items.length)
+    hasMore ||= runs.length < all.length
+    const made = isHidden ? [] : await repeatRuns(scheduleName, runs, handled, request, deps)
+    handled.push(...runs.map((run, index) => ({ run, newRunId: made[index]?.new_run_id })))
+    items.push(...made)
+  }
+  if (!isPlan) deps.admission.kick()
+  return { dry_run: isPlan, items, has_more: hasMore }
+}
+
+/** Puts each schedule after its sources. With a name, it keeps the chain that passes through that schedule. */
+function orderChain(
+  bySchedule: ReadonlyMap<string, StaleRun[]>,
+  name: string | undefined,
+): [string, StaleRun[]][] {
+  const links = [...bySchedule].map(([each, runs]) => {
+    const reads = runs.flatMap((run) => run.reads)
+    const [sources, writes] = [reads.map(({ source }) => source), reads.flatMap((read) => read.writes)]
+    return { name: each, runs, sources: new Set(sources), writes: [...new Set(writes)] }
+  })
+  type Link = (typeof links)[number]
+  const feeds = (from: Link, to: Link): boolean => from.writes.some((key) => to.sources.has(key))
+  // A Set also visits what is added while it is read.
+  const chain = new Set(links.filter((link) => name === undefined || link.name === name))
+  for (const link of chain) for (const other of links) if (feeds(link, other)) chain.add(other)
+  const seen = new Set<Link>()
+  const visit = (link: Link): Link[] =>
+    seen.size === seen.add(link).size
+      ? []
+      : [...links.filter((other) => feeds(other, link)).flatMap(visit), link]
+  return [...chain].flatMap(visit).map((link) => [link.name, link.runs])
+}
+
+const hasRead = (read: OutdatedRead, { context, reads }: StaleRun): boolean =>
+  (read.endAt === Date.parse(context.due_at) || overlaps(read, intervalOfTimes(context))) &&
+  reads.some(({ writes }) => writes.includes(read.source))
+
+async function repeatRuns(
+  scheduleName: string,
+  runs: readonly StaleRun[],
+  handled: readonly Handled[],
+  { dry_run: isPlan, submittedBy }: Request,
+  deps: BackfillDeps,
+): Promise<Item[]> {
+  const { store } = deps
+  const schedule = await findSchedule(scheduleName, store)
+  const version = schedule.target.kind === 'dag' ? schedule.target.version : null
+  const contexts = runs.map(({ context }) => context)
+  const { awaited } = await checkSources(schedule, contexts, store)
+  const backfillId = deps.newId()
+  const admission = { gate: () => halveLimits(deps.admission.gate()), kick: () => undefined }
+
+  const repeat = async (run: StaleRun, index: number): Promise<Partial<Item>> => {
+    const dag = await findDag({ idOrName: run.dagId, ...(version !== null && { version }) }, deps)
+    await requireDagOwner(dag.dagId, deps)
+    const sources = handled.filter((each) => run.reads.some((read) => hasRead(read, each.run)))
+    if (sources.some(({ newRunId }) => newRunId === undefined))
+      throw new AppError('CONFLICT_OUTPUTS_UNAVAILABLE', 'a source has to be repaired first')
+    const runId = await findFreeId(run, store)
+    const parameters = keepValues(run, dag, run.isOwn ? valuesOf(schedule, dag.plan) : {})
+    const times = inheritTimes(run) ?? run.context
+    if (isPlan) {
+      if (index < runs.length - 1) return { new_run_id: runId }
+      const inputs = await inputsOfPlan(dag, { ...deps, refreshFile: undefined })(runId, parameters, times)
+      const head = { ...inputs, id: runId, dagId: dag.dagId, trigger: 'backfill' as const }
+      return { new_run_id: runId, effects: (await planImpact({ plan: dag.plan, head }, deps)).effects }
+    }
+    const earlier = await store.findRunHead(run.runId)
+    const waits = [...sources.map(({ newRunId }) => newRunId), ...run.reads.map(({ changedBy }) => changedBy)]
+    await submitRun(
+      {
+        dag,
+        runId,
+        parameters,
+        times,
+        submittedBy,
+        backfillId,
+        // One at a time, so that a table which each run overwrites ends with the latest due time.
+        backfillLimit: 1,
+        isRepair: true,
+        awaitedRunIds: [...new Set([...(awaited[index] ?? []), ...waits.flatMap((id) => id ?? [])])],
+        scheduleName: run.isOwn ? scheduleName : undefined,
+        // The cache cannot see that a table has changed.
+        part: { selection: { cache: false } },
+        // Of its data sets it keeps only those that its sources handed on.
+        ...(earlier && {
+          redoes: { ...earlier, datasets: toPinNotes('cause', readPinNotes('cause', earlier.datasets)) },
+        }),
+        idempotencyKey: null,
+        isVersionExplicit: false,
+        ...backfillPoolChoice(dag.plan),
+      },
+      { ...deps, admission },
+    )
+    return { new_run_id: runId }
+  }
+
+  const items: Item[] = []
+  for (const [index, run] of runs.entries()) {
+    const outcome = await repeat(run, index).catch((error: unknown) => {
+      if (!isAppError(error) || (error.retryable && error.code !== 'LIMIT_OPEN_RUNS')) throw error
+      return { refusal: refusalOf(error) }
+    })
+    const name = (await store.findDagHead(run.dagId))?.name ?? scheduleName
+    items.push({ dag_name: name, due_at: run.context.due_at, run_id: run.runId, ...outcome })
+  }
+  return items
+}
+
+/** The version that runs now may have dropped a parameter, or gained one whose value comes from the schedule. */
+function keepValues({ context }: StaleRun, { plan }: DagVersionRecord, given: JsonObject): JsonObject {
+  const declared = new Set(plan.parameters?.map(({ name }) => name))
+  const values = Object.entries({ ...given, ...spellParameters(context.parameters, context.form) })
+  return Object.fromEntries(values.filter(([name, value]) => declared.has(name) && value !== null))
+}
+
+/** Concurrent requests agree on the id, so only one of them makes the run. An earlier repair may have failed. */
+async function findFreeId({ runId, dagId, reads }: StaleRun, store: Store): Promise<string> {
+  let id = derivedId(`repair ${runId} ${reads.at(-1)?.outdatedAt}`, dagId)
+  for (
+    let head = await store.findRunHead(id);
+    head && isFinalRunState(head.state);
+    head = await store.findRunHead(id)
+  )
+    id = derivedId(id, dagId)
+  return id
+}
