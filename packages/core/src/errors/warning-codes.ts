@@ -73,6 +73,10 @@ export const warningCodes = {
       'Decimal commas, times such as `10:15+00`, or null tokens in JSON were converted. Set `decimal` or `types` to confirm that or keep the text.',
     numbers_read_as_text: 'A cell such as `?` made a numeric column text. Add it to `null_tokens`.',
     empty_file: 'An empty file was skipped. Check the program that wrote it.',
+    more_pages:
+      'Only the first page of an API was read. Set `max_pages`, or use a Python operator if the pages have no links.',
+    records_in_one_row:
+      'A JSON document with a list of records was read as one row. Set `records`, or confirm it with `json_columns`.',
     formula_text: 'A spreadsheet would run some written text as a formula. Set `format: spreadsheet`.',
     text_looks_typed: 'Written text reads back from CSV as another type. Read with `types`, or use Parquet.',
     column_renamed: '`pivot` numbered a column whose name is taken, ignoring case. Use the new name.',
