@@ -279,6 +279,17 @@ def test_dicts_and_lists_are_written_as_the_json_that_they_were(db):
 
 
 @only("postgresql")
+def test_the_json_columns_of_read_file_fill_jsonb(db, workspace, tmp_path, monkeypatch):
+    values = ['{"a": {"é": [0.12345678901234567890]}}', '"text"', "{}", "null"]
+    (tmp_path / "a.json").write_text('{"data": [' + ",".join(f'{{"doc": {each}}}' for each in values) + "]}")
+    monkeypatch.setenv("CELERIAC_READ_ROOTS", str(tmp_path))
+    params = {"uri": str(tmp_path / "a.json"), "records": "data", "json_columns": ["doc"]}
+    db.sql("CREATE TABLE t (doc jsonb)")
+    db.write(workspace.run("algo_local_read_file", params).table())
+    assert db.sql("SELECT doc::text FROM t") == [*((each,) for each in values[:-1]), (None,)]
+
+
+@only("postgresql")
 def test_lists_fill_arrays_and_arrow_values_keep_their_digits_in_json(db):
     db.sql("CREATE TABLE t (tags text[], doc json)")
     kind = pa.map_(pa.string(), pa.struct({"p": pa.decimal128(30, 2), "d": pa.date32(), "x": pa.float64()}))

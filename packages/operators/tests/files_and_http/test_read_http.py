@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gzip
+import json
 import socket
 import threading
 import traceback
@@ -10,7 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from celeriac.errors import InvalidParams, OperatorError
+from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 
 ROWS = b"n\n1\n2\n"
 SECRET = "hunter2-hunter2"
@@ -128,3 +129,171 @@ def test_a_silent_server_times_out(read):
 def test_a_download_never_comes_from_the_cache(read):
     cache = {"dag": "d", "refresh": False}
     assert [read("a", answer(body), cache=cache).columns()["n"] for body in (b"n\n1\n", b"n\n2\n")] == [[1], [2]]
+
+
+def page(document, link=None):
+    return answer(json.dumps(document, indent=1 if link else None).encode(), Link=link and f'<{link}>; rel="next"')
+
+
+def list_warnings(result):
+    return {each["code"]: each["message"] for each in result.raw.get("warnings", [])}
+
+
+@pytest.mark.parametrize(
+    ("link", "has_more"),
+    [
+        ('<?page=1>; rel="prev", <?page=3&ids=1,2>; title="a, <b>"; rel="last next"', True),
+        ("</a?page=2>;REL=Next", True),
+        ('<?page=1>; rel="prev"; title="rel=next", <?page=1>; rel="next-archive"', False),
+        ('<?cursor=1>; rel="next"; results="false"', False),
+    ],
+)
+def test_a_link_to_a_next_page_gets_a_warning(read, link, has_more):
+    assert ("more_pages" in list_warnings(read("a", answer(Link=link)))) is has_more
+    assert list_warnings(read("a", answer(Link=link), limit=2)) == {}
+
+
+LINKED = [
+    {"count": 2, "next": "{}", "previous": None},
+    {"links": {"self": "/a", "next": "{}"}},
+    {"links": {"next": {"href": "{}"}}},
+    {"_links": {"next": {"href": "{}"}}},
+    {"links": [{"rel": "self", "href": "/a"}, {"rel": "next", "href": "{}"}]},
+    {"@odata.nextLink": "{}"},
+    {"d": {"__next": "{}"}},
+    {"done": False, "nextRecordsUrl": "{}"},
+    {"paging": {"next": {"after": "2", "link": "{}"}}},
+    {"has_more": True, "next_page": "{}"},
+]
+UNLINKED = [
+    {"object": "list", "has_more": True, "url": "/v1/customers"},
+    {"nextPageToken": "abc"},
+    {"response_metadata": {"next_cursor": "/dXNlcg=="}},
+    {"pageInfo": {"hasNextPage": True}},
+    {"next": "abc"},
+    {"next_page": 2},
+    {"offset": "itr1/rec2"},
+    {"last": False, "number": 0},
+    {"meta": {"current_page": 1, "last_page": 2}},
+    {"startAt": 0, "total": 2},
+]
+LAST = [
+    {"next": None, "previous": "/a?page=1", "count": 7},
+    {"links": {"next": None, "last": "/a?page=2"}},
+    {"meta": {"has_more": False}, "links": {"next": "/a?after=1"}},
+    {"next_cursor": "", "next_cursor_str": "0", "nextSyncToken": "abc", "next_billing_date": "2027-01-01"},
+    {"page": 2, "total_pages": 2, "offset": 1, "total": 2},
+]
+
+
+@pytest.mark.parametrize("envelope", LINKED, ids=str)
+def test_the_link_of_an_envelope_is_reported_or_followed(read, home, envelope):
+    first = page({"data": [{"n": 1}], **json.loads(json.dumps(envelope).replace("{}", f"{home.url}/v2/a?p=2"))})
+    assert "set max_pages" in list_warnings(read("a", first, records="data"))["more_pages"]
+    result = read("a", first, page({"data": [{"n": 2}]}), records="data", max_pages=2)
+    assert (result.columns(), result.metrics["pages"], list_warnings(result)) == ({"n": [1, 2]}, 2, {})
+    assert home.requests[-1] == (f"/v2/a?p=2&sig={SECRET}", f"Bearer {SECRET}", SECRET)
+
+
+@pytest.mark.parametrize("envelope", UNLINKED, ids=str)
+def test_a_next_page_without_a_link_is_reported_and_cannot_be_followed(read, envelope):
+    first = page({"data": [{"n": 1}], **envelope})
+    assert list_warnings(read("a", first)).keys() == {"more_pages", "records_in_one_row"}
+    with pytest.raises(InvalidInput, match=r"no link.*Python operator"):
+        read("a", first, records="data", max_pages=9)
+
+
+@pytest.mark.parametrize("envelope", LAST, ids=str)
+def test_a_last_page_gets_no_warning(read, envelope):
+    last = page({"data": [{"n": 1, "next": "/a?p=2", "has_more": True}], **envelope})
+    assert list_warnings(read("a", last, records="data")) == {}
+    assert read("a", last, records="data", max_pages=1).out()["rows"] == 1
+
+
+@pytest.mark.parametrize(
+    "body", [b'{"next": "/b", "tags": []}', b'[{"next": "/b"}]', b'{"next": "/b"}\n' * 2, b"next\n/b"]
+)
+def test_a_column_named_next_is_no_link(read, body):
+    assert list_warnings(read("a", answer(body))) == list_warnings(read("a", answer(body), max_pages=1)) == {}
+
+
+def test_pages_are_read_as_one_file_would_be(read):
+    pages = [[], [{"n": 1, "code": 7}], [], [{"n": 2.5, "code": "é", "new": True}]]
+    result = read("a", *(page(each, f"?p={at}") for at, each in enumerate(pages)), page([]), max_pages=5)
+    assert result.columns() == {"n": [1, 2.5], "code": ["7", "é"], "new": [None, True]}
+    assert read("a", answer(Link="<?p=2>; rel=next"), answer(b"n\n3\n"), max_pages=2).columns() == {"n": [1, 2, 3]}
+    assert read("a", page(pages[1], "?p=2"), max_pages=1, limit=1).out()["rows"] == 1
+    for empty in ({"a": {"b": []}}, {"page": {"totalElements": 0}}, {}):
+        assert read("a", page(empty), records="a.b", columns=["n"]).columns() == {"n": []}
+
+
+@pytest.mark.parametrize(
+    ("second", "message", "is_retryable"),
+    [
+        (page({"data": []}, "?p=3"), "more than 2 pages; raise max_pages", False),
+        (page({"data": []}, "?p=2"), "page 2 of a.*already read", False),
+        (answer(status=503), "page 2 of a: HTTP 503", True),
+        (answer(b'{"data": [{"n"'), "page 2 of a.*not one JSON document", False),
+        (page({"data": None, "errors": ["slow down"]}), 'page 2 of a.*no list at "data"', False),
+        (page({"data": [1]}), "not a JSON object", False),
+        (answer(b"<html>Sign in"), "page 2 of a.*login or error page", False),
+    ],
+    ids=range(7),
+)
+def test_a_table_never_holds_only_some_pages(read, second, message, is_retryable):
+    with pytest.raises(OperatorError, match=message) as caught:
+        read("a", page({"data": [{"n": 1}]}, "?p=2"), second, records="data", max_pages=2)
+    assert caught.value.retryable is is_retryable
+    assert SECRET not in "".join(traceback.format_exception(caught.value))
+
+
+def test_a_next_page_is_never_requested_from_another_origin(read, home, other):
+    host = other.url.removeprefix("http:")
+    for link in (other.url, host, f"{home.url}@{host[2:]}/", home.url.replace("http", "https"), "file:///nowhere"):
+        with pytest.raises(InvalidInput, match="origin"):
+            read("a", page([], link), max_pages=9)
+    assert other.requests == []
+    # A page that another origin has served cannot choose the next request either.
+    for link in ("?p=2", f"{home.url}/v2/chosen"):
+        other.answers.append(page([], link))
+        with pytest.raises(InvalidInput, match="origin"):
+            read("a", page([], "?p=2"), answer(b"", 302, Location=f"{other.url}/b?sig={SECRET}"), max_pages=9)
+    assert other.requests == [("/b", None, None)] * 2
+
+
+def test_a_relative_link_starts_where_a_redirect_has_led(read, home):
+    read("a", answer(b"", 301, Location="/v3/a"), page([], "b"), page([]), max_pages=2)
+    assert home.requests[-1][0] == f"/v3/b?sig={SECRET}"
+
+
+def test_an_envelope_points_to_its_records(read):
+    envelope = {"_embedded": {"orders": [{"n": 1}]}, "links": [{"rel": "self"}]}
+    assert 'records: "_embedded.orders"' in list_warnings(read("a", page(envelope)))["records_in_one_row"]
+    assert list_warnings(read("a", page(envelope), json_columns=["_embedded"])) == {}
+    for params in ({"max_pages": 2}, {"records": "orders"}):
+        with pytest.raises(InvalidInput, match=r'records: "_embedded\.orders"'):
+            read("a", page(envelope), **params)
+    with pytest.raises(InvalidInput, match="set records"):
+        read("a", answer(json.dumps(envelope, indent=1).encode()))
+
+
+def test_json_columns_keep_any_value_exactly(read, workspace, tmp_path, monkeypatch):
+    values = ['{"a":{"b":[0.12345678901234567890,12345678901234567890]},"é":null}', "{}", '"NA"', "7", "null"]
+    body = ('{"a.b": [' + ",".join(f'{{"x": {{"e": {value}, "n": 1}}}}' for value in values) + "]}").encode()
+    params = {"records": "a.b", "json_columns": ["event"], "rename": {"x.e": "event"}}
+    expected = {"event": [*values[:-1], None], "x.n": [1] * 5}
+    assert read("a", answer(body), **params).columns() == expected
+    (tmp_path / "saved.json").write_bytes(body)
+    monkeypatch.setenv("CELERIAC_READ_ROOTS", str(tmp_path))
+    assert workspace.run("algo_local_read_file", {"uri": str(tmp_path / "saved.json"), **params}).columns() == expected
+    with pytest.raises(InvalidParams, match=r"max_pages.*needs an HTTP connection"):
+        workspace.run("algo_local_read_file", {"uri": str(tmp_path / "saved.json"), "max_pages": 2})
+    with pytest.raises(InvalidParams, match=r'json_columns.*no column "evnt"'):
+        read("a", answer(body), records="a.b", json_columns=["evnt"])
+    with pytest.raises(InvalidParams, match=r"json_columns.*is csv"):
+        read("a", answer(), json_columns=["n"])
+
+
+def test_a_long_decimal_keeps_its_digits_as_a_string(read):
+    result = read("a", answer(b'[{"n": 0.12345678901234567890}]'), types={"n": "string"}, max_pages=1)
+    assert result.columns() == {"n": ["0.12345678901234567890"]}

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Generator
 from contextlib import ExitStack, suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import pyarrow as pa
@@ -14,7 +16,7 @@ from ..context import Context
 from ..data.columnar_copy import locate_copy
 from ..data.dataset_output import Stored, store_dataset
 from ..data.dataset_reading import Unstreamable, as_uploaded, stream_csv, take_rows
-from ..data.files.file_set import LAYOUT_OPTIONS, NOTATION_OPTIONS, FileSet
+from ..data.files.file_set import PATH_OPTIONS, FileSet
 from ..data.files.listing import find_files
 from ..data.files.notation import DIRECTIVES, find_decimal_sign, is_date_format
 from ..data.files.table_output import store_files
@@ -33,6 +35,8 @@ UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or
 
 
 def run(ctx: Context) -> None:
+    if ctx.params["max_pages"] is not None and ctx.params["connection"] is None:
+        raise ctx.invalid("max_pages", "needs an HTTP connection")
     rows, columns = read_files(ctx) if ctx.params["data_id"] is None or find_raw_file(ctx) else read_dataset(ctx)
     ctx.metric("rows", rows)
     ctx.metric("columns", columns)
@@ -48,7 +52,7 @@ def find_raw_file(ctx: Context) -> str | None:
 def read_files(ctx: Context) -> tuple[int, int]:
     if ctx.params.get("upload") and not find_raw_file(ctx):
         raise ctx.invalid("upload", "applies only to a file that the command line uploads; use the other parameters")
-    options = path_options(ctx)
+    options, unread = path_options(ctx), None
     with ExitStack() as stack:
         if ctx.params["connection"] is None:
             source = find_raw_file(ctx) or readable(ctx, ctx.params["uri"])
@@ -59,15 +63,19 @@ def read_files(ctx: Context) -> tuple[int, int]:
 
             connection = find_connection(ctx, "connection", ["http"])
             source = f"{connection.name}:{connection.redact(ctx.params['uri'])}"
-            folder, found = None, [stack.enter_context(download(ctx, connection, ctx.params["uri"]))]
+            scratch = stack.enter_context(TemporaryDirectory("", "celeriac-http-", os.getenv("CELERIAC_SCRATCH_DIR")))
+            folder, (found, options, unread) = None, download(ctx, connection, options, Path(scratch))
         files = FileSet(ctx, folder, found, options)
         if folder is not None:
             ctx.metric("files", len(files.readers))
-        return store_files(ctx, files, options, source), len(files.schema)
+        rows = store_files(ctx, files, options, source)
+    if unread and rows != options.limit:
+        ctx.warn("more_pages", unread)
+    return rows, len(files.schema)
 
 
 def path_options(ctx: Context) -> CsvOptions:
-    given = {name: ctx.params[name] for name in LAYOUT_OPTIONS + NOTATION_OPTIONS}
+    given = {name: ctx.params[name] for name in PATH_OPTIONS}
     given |= {"is_trimmed": bool(given["trim"]), "columns": ctx.params["columns"] or ()}
     options = csv_options(ctx, ctx.params["rename"] or {})._replace(**given)
     if options.thousands == find_decimal_sign(options.decimal, options.thousands):
@@ -87,7 +95,7 @@ def read_dataset(ctx: Context) -> tuple[int, int]:
         raise ctx.invalid("connection", "needs a path, not a data set")
     if ctx.params["format"] == "jsonl":
         raise ctx.invalid("format", "a data set is stored as CSV or Parquet, whatever was uploaded; leave format out")
-    for name in LAYOUT_OPTIONS + NOTATION_OPTIONS:
+    for name in PATH_OPTIONS:
         if ctx.params[name] is not None:
             raise ctx.invalid(name, "needs a path; a data set is read as its upload decided")
     copy = locate_copy(ctx, uri)

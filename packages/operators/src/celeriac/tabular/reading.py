@@ -80,6 +80,8 @@ class CsvOptions(NamedTuple):
     thousands: str | None = None
     date_format: str | None = None
     keep_zones: bool | None = None
+    records: str | None = None
+    json_columns: Sequence[str] | None = None
     columns: Sequence[str] = ()
     utc_columns: set[str] | None = None  # The reader adds the columns whose times it converts to UTC.
 

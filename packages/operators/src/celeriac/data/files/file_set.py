@@ -29,7 +29,9 @@ from .readers import ParquetReader, Reader, open_unpacked
 READERS: dict[str, type[Reader]] = {"csv": CsvReader, "parquet": ParquetReader, "jsonl": JsonLinesReader}
 NOTATION_OPTIONS = ("decimal", "thousands", "date_format", "keep_zones")
 LAYOUT_OPTIONS = ("escape", "header_rows", "skip_rows", "skip_footer", "empty_rows", "short_rows", "trim")
-_MEANINGLESS = {"csv": (), "jsonl": LAYOUT_OPTIONS, "parquet": LAYOUT_OPTIONS + NOTATION_OPTIONS}
+JSON_OPTIONS = ("records", "json_columns")
+PATH_OPTIONS = LAYOUT_OPTIONS + NOTATION_OPTIONS + JSON_OPTIONS
+_MEANINGLESS = {"csv": JSON_OPTIONS, "jsonl": LAYOUT_OPTIONS, "parquet": PATH_OPTIONS}
 
 
 class FileSet:
@@ -71,7 +73,7 @@ class FileSet:
             file = reader.file
             self._read_readers.append(reader)
             own = [field for field in self.schema if field.name in reader.columns]
-            with _naming(file):
+            with naming_file(file):
                 # Without a column of its own, a file still has to say how many rows it has.
                 for part in reader.read(pa.schema(own or [(name, pa.string()) for name in reader.columns][:1]), left):
                     left = None if left is None else left - part.num_rows
@@ -94,7 +96,7 @@ class FileSet:
         left, options = self._options.limit, self._options
         types = {name: kind for name, kind in (options.types or {}).items() if name not in partition_names}
         for file in files:
-            with _naming(file):
+            with naming_file(file):
                 with open_unpacked(file.entry.uri) as (content, _):
                     kind = detect_format(file.name, content.read(PROBE_BYTES), self._ctx.params["format"])
                 if self.format not in ("", kind):
@@ -116,7 +118,7 @@ class FileSet:
         readers = [reader for reader in self.readers if isinstance(reader, CsvReader)]
         if notation := next((reader.comma_notation for reader in readers if reader.comma_notation), None):
             for reader in readers:
-                with _naming(reader.file):
+                with naming_file(reader.file):
                     reader.follow(notation)
 
     def _choose_names(self) -> list[str]:
@@ -125,9 +127,10 @@ class FileSet:
         written = next(iter(self._written.values()), pa.schema([]))
         if set(names) == set(written.names):
             names = written.names
-        for name in self._options.types or {}:
-            if name not in names:
-                raise InvalidParams(f'types: the file has no column "{name}"')
+        for option in ("types", "json_columns"):
+            for name in getattr(self._options, option) or ():
+                if name not in names:
+                    raise InvalidParams(f'{option}: the file has no column "{name}"')
         wanted: list[str] = self._ctx.params["columns"] or names
         require(pa.schema([(name, pa.null()) for name in names]).empty_table(), wanted)
         kinds = ((name, column.type) for reader in self.readers for name, column in reader.columns.items())
@@ -198,7 +201,7 @@ class FileSet:
 
 
 @contextlib.contextmanager
-def _naming(file: DataFile) -> Iterator[None]:
+def naming_file(file: DataFile) -> Iterator[None]:
     """Puts the file's name in front of a problem, unless the problem comes from the file changing meanwhile."""
     try:
         yield

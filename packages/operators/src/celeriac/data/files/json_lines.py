@@ -9,6 +9,7 @@ import itertools
 import json
 import math
 from collections.abc import Iterator
+from decimal import Decimal
 from typing import Any
 
 import pyarrow as pa
@@ -19,6 +20,7 @@ from ...tabular.reading import check_names
 from .cell_doubts import find_column_doubts, list_conversions
 from .column_survey import LONGEST_EXACT, LONGEST_EXAMPLE, ColumnSurvey
 from .doubts import Doubt, show
+from .envelopes import find_records, flatten, guess_records_path, parse_document
 from .json_array import split_array
 from .notation import Notation, find_decimal_sign
 from .readers import Reader
@@ -38,8 +40,10 @@ class JsonLinesReader(Reader):
         self._notation = Notation(decimal, options.thousands or ("." if decimal == "," else None), options.date_format)
         surveys: dict[str, ColumnSurvey] = {}
         with_strings: set[str] = set()
-        for lines, rows in self._read_rows(most_rows, json.JSONDecoder(parse_float=_keep_digits)):
+        envelope = None
+        for lines, rows in self._read_rows(most_rows, EXACT_DECODER):
             count += len(rows)
+            envelope = envelope or (count == 1 and not self.is_array and guess_records_path(rows[0]))
             for name in dict.fromkeys(itertools.chain.from_iterable(rows)):
                 values = [row.get(name) for row in rows]
                 survey = surveys[name] = surveys.get(name) or self._start_survey(name)
@@ -48,6 +52,10 @@ class JsonLinesReader(Reader):
                     with_strings.add(name)
                     survey.has_strings = any(type(v) is str and v.strip() not in options.null_tokens for v in values)
         self._doubts = find_column_doubts(surveys, options, None) + list_conversions(surveys, options)
+        if envelope and count == 1 and most_rows != 1:
+            message = f"the whole document was read as one row, although {show(envelope)} is a list of records"
+            choices: list[dict[str, Any]] = [{"records": envelope}, {"json_columns": [envelope]}]
+            self._doubts.append(Doubt("records_in_one_row", message, choices, envelope))
         for name, survey in surveys.items():
             if name in with_strings and not survey.declared and survey.kind in ("int", "float", "bool"):
                 message = f'column {show(name)} has strings such as "" or "None", which were read as missing'
@@ -57,7 +65,8 @@ class JsonLinesReader(Reader):
         return count
 
     def read(self, schema: pa.Schema, most_rows: int | None) -> Iterator[pa.Table]:
-        for lines, rows in self._read_rows(most_rows, json.JSONDecoder()):
+        keeps_digits = self.options.json_columns or "string" in (self.options.types or {}).values()
+        for lines, rows in self._read_rows(most_rows, EXACT_DECODER if keeps_digits else json.JSONDecoder()):
             cells = (_as_cells([row.get(name) for row in rows], self._notation.decimal) for name in schema.names)
             columns = [self._parse(each, field, lines.__getitem__) for each, field in zip(cells, schema, strict=True)]
             yield pa.table(columns, schema.names)
@@ -67,10 +76,11 @@ class JsonLinesReader(Reader):
 
     def _read_rows(self, most_rows: int | None, decoder: json.JSONDecoder) -> Iterator[tuple[list[int], list[Row]]]:
         head, pieces = peek(self._read_text(), PROBE_BYTES)
-        self.is_array = head.lstrip().startswith(b"[")
+        path = self.options.records
+        self.is_array = path is not None or head.lstrip().startswith(b"[")
         if self.is_array:
-            items = itertools.islice(split_array(pieces, decoder), most_rows)
-            last = 0
+            found = path and enumerate(find_records(parse_document(pieces, decoder), path), 1)
+            items, last = itertools.islice(found or split_array(pieces, decoder), most_rows), 0
             while part := list(itertools.islice(items, ARRAY_PART_ROWS)):
                 # Items that share a line count as one line each, so that a message still says which one it means.
                 yield [last := max(last + 1, at) for at, _ in part], [self._as_row(at, item) for at, item in part]
@@ -87,34 +97,28 @@ class JsonLinesReader(Reader):
         except (ValueError, RecursionError) as problem:
             reason = f"{problem.msg} at character {problem.colno}" if isinstance(problem, json.JSONDecodeError) else ""
             message = f"line {number} is not a whole JSON object ({reason or problem}); JSON lines has one per line"
-            raise InvalidInput(message, line=number) from problem
+            advice = ". If the rows are a list inside one document, set records to its path" * (number == 1)
+            raise InvalidInput(message + advice, line=number) from problem
         return self._as_row(number, row)
 
     def _as_row(self, number: int, row: Any) -> Row:
         if not isinstance(row, dict):
             rule = "an array needs one for each row" if self.is_array else "JSON lines has one per line"
             raise InvalidInput(f"line {number} is not a JSON object; {rule}", line=number)
-        if not self.options.rename and dict not in set(map(type, row.values())):
+        kept = self.options.json_columns or ()
+        if not self.options.rename and not kept and dict not in set(map(type, row.values())):
             return row
-        pairs = [(self._rename(name), value) for name, value in _flatten(row, "")]
+        pairs = [(self._rename(name), value) for name, value in flatten(row, lambda name: self._rename(name) in kept)]
         check_names([name for name, _ in pairs], self.options._replace(types=None))
-        return dict(pairs)
+        return {name: write_json(value) if name in kept and value is not None else value for name, value in pairs}
 
 
-class _Digits(str):
-    """A long number as the file has it, so that the survey can tell whether a float would round it."""
+def _keep_digits(text: str) -> float | Decimal:
+    """A long number keeps its digits, so that the survey can tell whether a float would round it."""
+    return Decimal(text) if LONGEST_EXACT < len(text) <= LONGEST_EXAMPLE and "e" not in text.lower() else float(text)
 
 
-def _keep_digits(text: str) -> float | _Digits:
-    return _Digits(text) if LONGEST_EXACT < len(text) <= LONGEST_EXAMPLE and "e" not in text.lower() else float(text)
-
-
-def _flatten(row: Row, prefix: str) -> Iterator[tuple[str, Any]]:
-    for name, value in row.items():
-        if isinstance(value, dict):
-            yield from _flatten(value, f"{prefix}{name}.")
-        else:
-            yield prefix + name, value
+EXACT_DECODER = json.JSONDecoder(parse_float=_keep_digits)
 
 
 def _as_cells(values: list[Any], decimal: str) -> pa.ChunkedArray:
@@ -122,13 +126,20 @@ def _as_cells(values: list[Any], decimal: str) -> pa.ChunkedArray:
         return None if math.isnan(value) else repr(value).replace(".", decimal)
 
     writers: dict[type, Any] = {str: str, int: str, float: write_float, bool: lambda value: str(value).lower()}
-    writers[_Digits] = lambda text: text.replace(".", decimal)
-    cells = [None if value is None else writers.get(type(value), _write_list)(value) for value in values]
+    writers[Decimal] = lambda number: f"{number:f}".replace(".", decimal)
+    cells = [None if value is None else writers.get(type(value), write_json)(value) for value in values]
     try:
         return pa.chunked_array([pa.array(cells, pa.string())])
     except UnicodeEncodeError as problem:
         raise InvalidInput(f"the text {problem.object[:80]!a} has half of a surrogate pair") from problem
 
 
-def _write_list(value: list[Any]) -> str:
-    return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
+def write_json(value: Any) -> str:
+    if isinstance(value, Decimal):
+        return f"{value:f}"
+    try:
+        return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
+    except TypeError:  # The standard encoder cannot write a Decimal.
+        if isinstance(value, dict):
+            return "{" + ",".join(f"{write_json(name)}:{write_json(each)}" for name, each in value.items()) + "}"
+        return "[" + ",".join(map(write_json, value)) + "]"

@@ -77,7 +77,9 @@ class Reader(ABC):
                 yield piece
 
     def _start_survey(self, name: str) -> ColumnSurvey:
-        return ColumnSurvey(self.options.null_tokens, self._notation, (self.options.types or {}).get(name))
+        is_json = name in (self.options.json_columns or ())
+        declared = "string" if is_json else (self.options.types or {}).get(name)
+        return ColumnSurvey(self.options.null_tokens, self._notation, declared)
 
     def _settle(self, surveys: dict[str, ColumnSurvey]) -> None:
         self.columns = {
