@@ -20,6 +20,7 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   ...(attempt.isDryRun && { is_dry_run: true }),
   ...(attempt.cache && { cache: attempt.cache }),
   ...(attempt.itemLists && { item_lists: attempt.itemLists }),
+  ...(attempt.unencodedMarks && { unencoded_marks: attempt.unencodedMarks }),
   ...(attempt.viewPorts && { view_ports: attempt.viewPorts }),
   ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
   ...(attempt.resources && { resources: resourcesJson(attempt.resources) }),

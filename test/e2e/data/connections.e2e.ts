@@ -39,6 +39,7 @@ const authorization = `Basic ${Buffer.from(`ann:${password}`).toString('base64')
 const server = createServer(({ headers }, answer) =>
   answer.writeHead(headers.authorization === authorization ? 200 : 401).end(),
 )
+const asForm = { 'Content-Type': 'application/x-www-form-urlencoded' }
 let platform: Platform
 
 beforeAll(async () => {
@@ -63,7 +64,12 @@ beforeAll(async () => {
   Object.assign(platform.env, {
     CELERIAC_ALGORITHMS_DIR: algorithms,
     CELERIAC_LOG_LEVEL: 'debug',
-    CELERIAC_CONNECTION_API: JSON.stringify({ url: `http://${host}`, user: 'ann', password }),
+    CELERIAC_CONNECTION_API: JSON.stringify({
+      url: `http://${host}`,
+      user: 'ann',
+      password,
+      headers: asForm,
+    }),
     CELERIAC_CONNECTION_TOKEN: `${mark}-key`,
     CELERIAC_CONNECTION_STALE: `http://ann:${mark}-old@${host}`,
   })
@@ -162,6 +168,20 @@ def run(inputs, params, ctx):
   ])
   expect(JSON.parse(await textOf(`runs/${id}/operators/named`)).values).toEqual({ seen: [200, '***'] })
   expect(await textOf(`runs/${id}/operators/named/logs`)).toContain("Connection(name='api', kind='http') ***")
+})
+
+test('a value that would break a form is not sent if only the connection names the form', async () => {
+  const post = (headers = {}) => ({
+    http: { connection: 'api', method: 'POST', headers, body: 'team=${{ parameters.team }}' },
+    retries: 0,
+  })
+  const details = { bare: post(), typed: post(asForm) }
+  const document = { parameters: { team: 'R&D' }, dag: { operator_details: details } }
+  const { id } = await platform.api.submit(JSON.stringify(document))
+  expect((await platform.api.waitFor(id, finalStates)).operators).toMatchObject([
+    { state: 'failed', error: { message: expect.stringContaining("a reference holds '&'") } },
+    { state: 'succeeded' },
+  ])
 })
 
 test('standalone prints no sign-in link into a pipe', async () => {

@@ -108,7 +108,7 @@ export const warningCodes = {
     store_unreachable:
       'The work is done, but the artifact store did not answer, so it has no record. Check the target before you rerun.',
     body_not_encoded:
-      'An HTTP body is not encoded as its `Content-Type` says. Write JSON as a mapping and XML or CSV as text, and put the type under `headers`.',
+      'An HTTP body is not encoded as its `Content-Type` says. Write JSON as a mapping and XML or CSV as text.',
     number_in_form: 'A form field is a number, so `007` would be sent as `7`. Write it in quotes.',
   },
   'Values, items and child runs': {

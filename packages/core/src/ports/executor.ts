@@ -25,6 +25,8 @@ export interface OperatorAttempt {
   readonly viewPorts?: readonly number[]
   /** The names of the values that a `for_each` repeats over. Python operators and algorithms give them more room. */
   readonly itemLists?: readonly string[]
+  /** See `findUnencodedMarks`. */
+  readonly unencodedMarks?: string
   readonly outputPrefix: string
   readonly artifactRoot: string
   readonly datasets: Readonly<Record<string, JsonValue>>

@@ -1,4 +1,4 @@
-import { fillTemplates, type JsonValue } from '@celeriac/core'
+import { fillTemplates, findUnencodedMarks, type JsonValue } from '@celeriac/core'
 import { expect, it } from 'vitest'
 import { documentWith, parsed } from './documents.ts'
 import { compile, faults } from './workflow-documents.ts'
@@ -54,6 +54,22 @@ it('keeps a value within its form field, and leaves whole fields to the author',
     ['R&D + 5%', '1'],
   ])
   expect(send(form, 'a=1&@', 'b=2&c=3')).toBe('a=1&b=2&c=3')
+})
+
+it.each([
+  [null, 'a=1&b=@', 'R&D + 5%', '&+%'],
+  [null, 'a=1+1&b=@', '2027-01-04T06:00', ''],
+  [null, '<a b="1">@</a>', `O'Hare <3`, '<'],
+  [null, '<a b="@"/>', '1" c="2', '"'],
+  [null, '<![CDATA[@]]>', ']]>', '>'],
+  ['${{ run.id }}', 'b=@', '&', '&'],
+  [form, 'a=1&@', 'b=2&c=3', ''],
+  [null, '{"a": "@"}', '&', ''],
+  [null, '@\n', 'a=1&b=2', ''],
+])('tells the worker which marks are unencoded for the type %s in %j with %j', (type, body, value, marks) => {
+  const operator = compile(call(type, body, [value]))['a']!
+  const filled = fillTemplates({ params: operator.params }, operator.templates!, () => value)
+  expect(findUnencodedMarks({ ...operator, ...filled, algoName: 'algo_local_http' })).toBe(marks)
 })
 
 it('keeps a value within its XML text, attribute or CDATA section', () => {

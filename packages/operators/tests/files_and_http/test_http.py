@@ -173,6 +173,23 @@ def test_a_body_is_sent_in_the_charset_that_its_content_type_names(call, server)
         call(answer(), method="POST", headers={"Content-Type": "text/plain; charset=latin1"}, body="客")
 
 
+def test_a_value_that_only_the_connection_would_have_encoded_is_refused(call, server):
+    def send(content_type, marks):
+        api = {
+            "kind": "http",
+            "url": f"http://127.0.0.1:{server.server_port}",
+            "headers": {"Content-Type": content_type},
+        }
+        call(answer(), method="POST", body="text", task={"connections": {"api": api}, "unencoded_marks": marks})
+
+    for content_type, marks in ((FORM, "&"), (FORM, "+<"), ("text/xml", "<"), ("application/soap+xml", '%"')):
+        with pytest.raises(InvalidParams, match="under headers"):
+            send(content_type, marks)
+    assert server.requests == []
+    for content_type, marks in ((FORM, "<"), ("text/xml", "+%"), ("text/plain", "&<")):
+        send(content_type, marks)
+
+
 def test_a_body_that_was_not_encoded_for_its_content_type_gets_a_warning(call, server):
     def warn(body, content_type=None, of_connection=None):
         headers = {"Content-Type": of_connection} if of_connection else {}
@@ -181,7 +198,7 @@ def test_a_body_that_was_not_encoded_for_its_content_type_gets_a_warning(call, s
         result = call(answer(), method="POST", body=body, headers=headers, task={"connections": {"api": api}})
         return "".join(warning["message"] for warning in result.get("warnings", []))
 
-    assert "repeat the Content-Type" in warn("a=R&D", of_connection=FORM)
+    assert warn("a=1&b=2", of_connection=FORM) == ""
     assert "not valid JSON" in warn('{"a": ""x""}', "application/json")
     assert "sent as JSON" in warn({"a": 1}, "text/xml")
     assert warn("a=1", FORM, of_connection=FORM) == warn("{}", of_connection="application/json") == ""

@@ -49,6 +49,7 @@ class AttemptContext:
         # Nobody sees the warnings of a fold's fit or of a preview, so they skip the checks that read rows.
         self.skips_verdicts: bool = task.get("skips_verdicts", False)
         self.work_key: str | None = task.get("work_key")
+        self.unencoded_marks: str = task.get("unencoded_marks", "")
         self.work: dict[str, Any] | None = task.get("work")
         self.algo_name: str = manifest["algo_name"]
         self.datasets: dict[str, dict[str, Any]] = task.get("datasets") or {}

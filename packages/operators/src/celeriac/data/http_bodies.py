@@ -67,9 +67,10 @@ def _check_text(ctx: Context, body: str, media_type: str) -> None:
             json.loads(body)
         except (ValueError, RecursionError) as error:
             ctx.warn("body_not_encoded", f"the body is not valid JSON ({error}); write it as a mapping")
-    elif not _is_declared(ctx) and (media_type == FORM_TYPE or media_type.endswith("xml")):
-        problem = f"only the connection declares {media_type}, so references in a text body are not encoded for it"
-        ctx.warn("body_not_encoded", f"{problem}; repeat the Content-Type under headers")
+    special = "&+%" if media_type == FORM_TYPE else "&<>\"'" if media_type.endswith(("xml", "html")) else ""
+    if mark := next((each for each in ctx.unencoded_marks if each in special), None):
+        problem = f"a reference holds {mark!r}, which would change this {media_type} body, so nothing was sent"
+        raise ctx.invalid("body", f"{problem}; write that Content-Type under headers to have references encoded")
 
 
 def _encode_form(ctx: Context, body: Any, charset: str) -> bytes:
