@@ -83,6 +83,9 @@ export async function findPresentPython(): Promise<string> {
   )
 }
 
+export const isPythonMissing = (command: string): Promise<boolean> =>
+  probe([command], thisMachine(), []).then((found) => found === null || isTooOld(found))
+
 /**
  * Names an interpreter for the user, as in `Python 3.11.7 (.venv/bin/python)`.
  * @throws AppError EXECUTOR_UNAVAILABLE when it is too old

@@ -1,7 +1,9 @@
 import { builtinAlgorithmsDir } from '@celeriac/runtime'
-import { spawn } from 'node:child_process'
+import { spawn, type ChildProcessByStdio } from 'node:child_process'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
+import type { Readable, Writable } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { CliFault } from '../cli-fault.ts'
 import type { Target } from './project-file.ts'
 
@@ -29,16 +31,18 @@ export async function* runPythonJob<Result>(
   const isIsolated = job === 'pack'
   const child = spawn(python, ['-P', ...(isIsolated ? ['-S'] : []), '-m', 'celeriac.sdk.folder', job], {
     env: { ...compilerEnvironment(target), ...(isIsolated && { PYTHONPATH: findPythonSources() }) },
-    stdio: ['pipe', 'pipe', job === 'compile' ? 'inherit' : 'ignore'],
-  })
+    stdio: ['pipe', 'pipe', job === 'compile' ? 'inherit' : 'pipe'],
+  }) as ChildProcessByStdio<Writable, Readable, Readable | null>
+  const said = child.stderr && text(child.stderr).catch(() => '')
   const ended = new Promise((resolve) => child.on('error', resolve).on('exit', resolve))
   // A broken pipe means that Python has ended, which is reported below.
   child.stdin.on('error', () => undefined).end(JSON.stringify(request))
   for await (const line of createInterface({ input: child.stdout }))
     // A wrapper or a sitecustomize may print before the job starts.
     if (line.startsWith('{"')) yield JSON.parse(line) as Result
-  if ((await ended) !== 0)
-    throw new CliFault('usage', `${python} did not ${job} the files`, {
-      hint: 'set CELERIAC_PYTHON to a working Python 3.11 or newer',
-    })
+  if ((await ended) === 0) return
+  const cause = (await said)?.trim().split('\n').at(-1)
+  throw new CliFault('usage', `${python} did not ${job} the files${cause ? `: ${cause}` : ''}`, {
+    hint: 'set CELERIAC_PYTHON to a working Python 3.11 or newer',
+  })
 }

@@ -35,7 +35,7 @@ export async function pullDag(dag: DagView, folder: string, client: Client): Pro
     if (isHidden === true) notes.push(`the code ${secretsHidden}`)
     stored.set(id, files)
   }
-  await joinSharedFiles(steps, stored)
+  await joinSharedFiles(steps, stored, notes)
   for (const step of steps) {
     const [id, files] = [step.bundle ?? '', stored.get(step.bundle ?? '')]
     if (files === undefined || bundles.has(id)) continue
@@ -88,6 +88,7 @@ export async function pullDag(dag: DagView, folder: string, client: Client): Pro
 async function joinSharedFiles(
   steps: readonly WrittenStep[],
   stored: Map<string, BundleFiles>,
+  notes: string[],
 ): Promise<void> {
   const excerptsByFile = new Map<string, Map<string, string>>()
   for (const { file, bundle, params } of steps) {
@@ -98,7 +99,8 @@ async function joinSharedFiles(
   }
   for (const [file, excerpts] of excerptsByFile) {
     const texts = [...new Set(excerpts.values())]
-    const merged = texts.length > 1 ? await mergeExcerpts(texts) : null
+    const { merged, fault } = texts.length > 1 ? await mergeExcerpts(texts) : { merged: null }
+    if (fault !== undefined) notes.push(`${file}: its parts are not joined, because ${fault}`)
     if (merged !== null)
       for (const id of excerpts.keys()) stored.set(id, { ...stored.get(id), [file]: merged })
   }

@@ -57,20 +57,24 @@ export async function runPacker(jobs: readonly PackJob[]): Promise<PackedStep[]>
   return jobs.flatMap((job) => byJob.get(JSON.stringify(job)) ?? [])
 }
 
-/** Joins the parts of one Python file. Returns null if they contradict each other. */
-export const mergeExcerpts = async (excerpts: readonly string[]): Promise<string | null> =>
-  (await runJobs<{ merged: string | null }>([{ excerpts }]))[0]?.merged ?? null
+type Merged = { readonly merged: string | null; readonly fault?: string }
+
+/** Joins the parts of one Python file. `merged` is null if they contradict each other, or cannot be parsed. */
+export const mergeExcerpts = async (excerpts: readonly string[]): Promise<Merged> =>
+  (await runJobs<Merged>([{ excerpts }]))[0] ?? { merged: null }
 
 async function runJobs<Result>(
   jobs: readonly (PackJob | { excerpts: readonly string[] })[],
 ): Promise<Result[]> {
-  const python = await (await import('@celeriac/worker/python')).findPresentPython()
+  const { findPresentPython, isPythonMissing } = await import('@celeriac/worker/python')
+  const python = await findPresentPython()
   const results: Result[] = []
   try {
     for await (const result of runPythonJob<Result>(python, 'pack', jobs)) results.push(result)
     if (results.length === jobs.length) return results
-  } catch {
-    // This machine has no Python 3.11. Any other fault shows again below, with its cause.
+  } catch (fault) {
+    // Pyodide has another version of Python, so it must not hide a fault of the user's own.
+    if (!(await isPythonMissing(python))) throw fault
   }
   return (await import('./pyodide-packer.ts')).runInPyodide(jobs)
 }

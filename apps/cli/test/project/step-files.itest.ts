@@ -1,4 +1,5 @@
 import { encodeBundle } from '@celeriac/artifacts'
+import { findPresentPython } from '@celeriac/worker/python'
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises'
@@ -318,6 +319,36 @@ test('a machine without Python packs the same files', { timeout: 120_000 }, asyn
   vi.stubEnv('CELERIAC_PYTHON', join(directory, 'no-python'))
   onTestFinished(() => void vi.unstubAllEnvs())
   expect(await packDocument(across, document)).toMatchObject({ text, problems })
+})
+
+test('a fault of a Python that starts is reported, not hidden by packing without it', async () => {
+  const document = await createProject({ 'steps/clean.py': '' })
+  const python = join(dirname(document), 'python')
+  const script = '#!/bin/sh\n[ "$1" = -I ] && exec "$REAL" "$@"\necho MemoryError >&2; exit 1'
+  await writeFile(python, script.replace('$REAL', await findPresentPython()), { mode: 0o700 })
+  vi.stubEnv('CELERIAC_PYTHON', python)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  await expect(pack(document)).rejects.toThrow('did not pack the files: MemoryError')
+})
+
+test('code that the packer cannot parse is reported, because its computed paths stay behind', async () => {
+  const files = {
+    'steps/clean.py': 'import lib',
+    'lib.py': 'glob(f"sql/{a}.sql")\nnew syntax',
+    'sql/a.sql': '',
+  }
+  expect((await pack(await createProject(files))).said).toEqual([
+    expect.stringMatching(
+      /^warning: lib.py, line 2: Python 3.\d+ cannot parse .*invalid syntax.* not packed/,
+    ),
+  ])
+  const step = (id: string): string =>
+    `${id}: {algo_name: python, params: {bundle: ${id}, file: s.py, function: f}}`
+  const { notes } = await pull(flow(`${step('a')}, ${step('b')}`), {
+    a: { 's.py': 'new syntax' },
+    b: { 's.py': '' },
+  })
+  expect(notes).toContainEqual(expect.stringMatching(/^s.py: .*cannot parse/))
 })
 
 test('packing runs no code of the project, even if Python or git is set up to', async () => {

@@ -46,10 +46,7 @@ _UNKNOWN = Pattern("*")
 @functools.lru_cache(maxsize=1024)
 def _parse(source: str) -> tuple[ast.Module, dict[str, list[ast.expr]], dict[str, str]]:
     """The tree, the values of each variable, and the original of each imported name."""
-    try:
-        tree = ast.parse(source)
-    except (SyntaxError, ValueError, RecursionError):
-        tree = ast.Module([], [])
+    tree = ast.parse(source)
     values, imported = dict[str, list[ast.expr]](), dict[str, str]()
     for node in ast.walk(tree):
         if isinstance(node, ast.Assign | ast.AnnAssign) and node.value:

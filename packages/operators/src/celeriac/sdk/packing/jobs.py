@@ -17,7 +17,14 @@ from .selection import Packed, Selection, Wish
 def run_jobs(jobs: list[Json], git: Git = run_git) -> Iterator[Json]:
     project = ProjectFiles(git)
     for job in jobs:
-        yield {"merged": merge_excerpts(job["excerpts"])} if "excerpts" in job else _pack(job, project)
+        yield _merge(job["excerpts"]) if "excerpts" in job else _pack(job, project)
+
+
+def _merge(excerpts: list[str]) -> Json:
+    try:
+        return {"merged": merge_excerpts(excerpts)}
+    except (SyntaxError, ValueError) as fault:
+        return {"merged": None, "fault": f"this machine's Python cannot parse it ({fault})"}
 
 
 def _pack(job: Json, project: ProjectFiles) -> Json:
@@ -60,11 +67,7 @@ def merge_excerpts(excerpts: list[str]) -> str | None:
     """Joins the parts of one file that the SDK has sent with several operators. None if they disagree about a name."""
     imports, others, meanings = dict[str, None](), dict[str, None](), dict[str, str]()
     for excerpt in excerpts:
-        try:
-            statements = ast.parse(excerpt).body
-        except (SyntaxError, ValueError):
-            return None
-        for node in statements:
+        for node in ast.parse(excerpt).body:
             text = ast.get_source_segment(excerpt, node) or ""
             if isinstance(node, ast.Import | ast.ImportFrom):
                 names = [alias.asname or alias.name for alias in node.names]

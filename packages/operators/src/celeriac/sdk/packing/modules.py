@@ -76,10 +76,7 @@ def walk_import(project: ProjectFiles, found: Sequence[Place], parts: Sequence[s
 @functools.lru_cache(maxsize=1024)
 def list_certain_imports(source: str, *, with_functions: bool) -> set[str]:
     """The top-level packages outside the standard library whose import has no `try` or `if` around it."""
-    try:
-        pending: list[ast.AST] = [ast.parse(source)]
-    except (SyntaxError, ValueError, RecursionError):
-        return set()
+    pending: list[ast.AST] = [ast.parse(source)]
     names = []
     for node in pending:
         match node:

@@ -125,7 +125,15 @@ class Packer:
         if re.search(r"\b(?:import_module|__import__|__all__)\b", text):
             for each in (each for each in references if each.kind == "text"):
                 self._guess_import(each.text, module, each.line)
-        return module, ModulePaths(text, module, self._owners)
+        try:
+            return module, ModulePaths(text, module, self._owners)
+        except (SyntaxError, ValueError, RecursionError) as fault:
+            # This is no error, because the workers may have a newer Python, or the file may be a template.
+            cause = f"Python 3.{sys.version_info.minor} cannot parse this file ({getattr(fault, 'msg', fault)})"
+            advice = 'fix it, use the workers\' Python, or list those files with "# celeriac: include PATH"'
+            wish = Wish(module.path, getattr(fault, "lineno", None) or 1)
+            self._selection.report(wish, f"{cause}, so files whose paths it computes are not packed; {advice}")
+            return self._scan(module, "")
 
     def _follow(self, references: Sequence[Reference], module: Place) -> None:
         folder = module.parent
