@@ -112,6 +112,25 @@ const settingLine = /^([ \t]*(?:export |- )?([\w.-]+) ?[:=] *["']?)([^\s"']+)/gm
 /** Whether a file holds nothing but credentials, whatever its content. */
 export const isCredentialsFile = (path: string): boolean => credentialsFile.test(path)
 
+const yamlKey = String.raw`["']?[\w.-]{1,99}["']? *:(?:\s|$)`
+const nextLine = String.raw`(?:[ \t]*(?:#.*)?\r?\n){1,9} +(?![\s#]|- |${yamlKey})`
+const quoted = String.raw`'(?:''|[^']){0,4000}'?|"(?:\\.|[^"\\]){0,4000}"?`
+const plain = String.raw`[^\s#{[](?:(?! #|,\s{0,99}${yamlKey}|\}(?:[\s,}\]]|$))[^\r\n]|${nextLine}){0,4000}`
+const yamlSetting = String.raw`(?:^|[{,])[ \t#-]*["']?(\w{1,99})["']? *:(?:[ \t]*|${nextLine})(${quoted}|${plain})`
+const profileSettings = [new RegExp(yamlSetting, 'gm'), /\b(\w{1,99})=\\?["']?([^\s"'&;{\\]+)/g]
+const noLiteral = /^(?:""|''|~|null|true|false|&\S+)\s*$|\b(?:env_)?var\(/i
+const literalDefault = /var\([^,)]{0,200},[\s"'\\]*(?!env_var|none\b|default=["']{2})[^\s"'\\)]/i
+
+/** In a profile of dbt, any text under a name such as `password` is one, even the default of `env_var`. */
+function findInProfile(path: string, text: string): Span[] {
+  if (!/profile[^/]{0,99}\.ya?ml[^/]*$/.test(path) || !/\boutputs["']? *:/.test(text)) return []
+  return profileSettings
+    .flatMap((pattern) => [...text.matchAll(pattern)])
+    .filter(({ 1: name = '' }) => name !== 'auth' && isSecretSetting(name) && endsInSecret(name))
+    .filter(({ 2: value = '' }) => !noLiteral.test(value) || literalDefault.test(value))
+    .map(({ index, 0: { length }, 2: value = '' }) => [index + length - value.length, index + length])
+}
+
 function findInAnyFile(path: string, text: string): Span[] {
   if (isCredentialsFile(path)) return [[0, text.length]]
   if (path.endsWith('.py')) return findInPython(text)
@@ -126,7 +145,7 @@ function findInAnyFile(path: string, text: string): Span[] {
       return shift(isPlain ? [[0, value.length]] : findInText(value, name), index + lead.length)
     },
   )
-  return findInText(text).concat(settings)
+  return findInText(text).concat(settings, findInProfile(path, text))
 }
 
 interface StoredSecret {

@@ -27,6 +27,16 @@ _ASSIGNED_NAME = re.compile(r"(?<!\w)(\w+)(?:: ?[\w.\[\]| ]{1,60})? ?==?[\s(\[]*
 _CREDENTIALS_FILE = re.compile(r"(?:^|/)(?:\.pgpass|\.netrc|[^/]*\.(?:p12|pfx|jks))$")
 _VARIABLES_FILE = re.compile(r"(?:^|/)\.env[^/]*$|\.env$")
 _SETTING_LINE = re.compile(r"""^[ \t]*(?:export |- )?([\w.-]+) ?[:=] *["']?([^\s"']+)""", re.M | re.ASCII)
+_YAML_KEY = r"""["']?[\w.-]{1,99}["']? *:(?:\s|$)"""
+_NEXT_LINE = rf"(?:[ \t]*(?:#.*)?\r?\n){{1,9}} +(?![\s#]|- |{_YAML_KEY})"
+_QUOTED = r"""'(?:''|[^']){0,4000}'?|"(?:\\.|[^"\\]){0,4000}"?"""
+_PLAIN = rf"[^\s#{{\[](?:(?! #|,\s{{0,99}}{_YAML_KEY}|\}}(?:[\s,}}\]]|$))[^\r\n]|{_NEXT_LINE}){{0,4000}}"
+_PROFILE_SETTINGS = (
+    re.compile(rf"""(?:^|[{{,])[ \t#-]*["']?(\w{{1,99}})["']? *:(?:[ \t]*|{_NEXT_LINE})({_QUOTED}|{_PLAIN})""", re.M),
+    re.compile(r"""\b(\w{1,99})=\\?["']?([^\s"'&;{\\]+)"""),
+)
+_NO_LITERAL = re.compile(r"""(?:""|''|~|null|true|false|&\S+)\s*\Z|.*\b(?:env_)?var\(""", re.I | re.S)
+_LITERAL_DEFAULT = re.compile(r"""var\([^,)]{0,200},[\s"'\\]*(?!env_var|none\b|default=["']{2})[^\s"'\\)]""", re.I)
 
 
 class StoredSecret(NamedTuple):
@@ -114,12 +124,21 @@ def is_secrets_file(path: str) -> bool:
     return bool(_CREDENTIALS_FILE.search(path) or _VARIABLES_FILE.search(path))
 
 
+def is_dbt_profile(path: str, text: str) -> bool:
+    return bool(re.search(r"profile[^/]{0,99}\.ya?ml[^/]*$", path) and re.search(r"""\boutputs["']? *:""", text))
+
+
 def _find_in_any_file(path: str, text: str) -> list[Span]:
     if _CREDENTIALS_FILE.search(path):
         return [(0, len(text))]
     if path.endswith(".py"):
         return _find_in_python(text)
     spans = find_in_text(text)
+    for pattern in _PROFILE_SETTINGS if is_dbt_profile(path, text) else ():
+        for match in pattern.finditer(text):
+            is_secret = match[1] != "auth" and is_secret_setting(match[1]) and ends_in_secret(match[1])
+            if is_secret and (not _NO_LITERAL.match(match[2]) or _LITERAL_DEFAULT.search(match[2])):
+                spans.append(match.span(2))
     for line in _SETTING_LINE.finditer(text):
         name, value = line.groups()
         if not is_secret_setting(name):
