@@ -9,7 +9,7 @@ import pytest
 
 from celeriac import DagError
 from celeriac.sdk.packing import selection
-from celeriac.sdk.packing.jobs import merge_excerpts
+from celeriac.sdk.packing.jobs import merge_excerpts, run_jobs
 from celeriac.steps.program import Program
 
 FILES = {
@@ -115,11 +115,12 @@ def test_nothing_outside_the_project_can_be_listed(load, options):
         load(**options, edition=None).compile()
 
 
-def test_listed_python_files_are_data_and_do_not_replace_the_operator(load, tmp_path):
+def test_listed_python_files_are_data_and_do_not_replace_the_operator(load, tmp_path, capsys):
     (tmp_path / "dags/template.py").write_text("{% if %}")
     (files,) = load(files=["*.py"]).compile().bundles.values()
     assert files["template.py"] == "{% if %}"
     assert "@dag" not in files["flow.py"]
+    assert "template.py, line 1: Python 3." in capsys.readouterr().err
 
 
 def test_an_included_folder_brings_no_earlier_output_of_a_script(load, tmp_path):
@@ -162,3 +163,55 @@ def test_a_module_that_was_edited_after_its_import_is_reported(load, tmp_path, c
 
 def test_parts_of_a_file_that_disagree_are_not_joined():
     assert merge_excerpts(["factor = 1", "factor = 2"]) is None
+
+
+SCHEMA = "version: 2\nmodels:\n  - name: token\n"
+PROFILE = "shop:\n  outputs:\n    dev:\n      password: BlueElephant\n"
+
+
+def pack_dbt(folder, files):
+    for name, text in {"dbt_project.yml": "model-paths:\n  - models\n  - token\nname: secrets", **files}.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    (packed,) = run_jobs([{"home": str(folder.parent), "path": folder.name, "is_folder": True}])
+    return set(packed["bundle"]["files"]) - {"dbt_project.yml"}, packed["notes"]
+
+
+def test_the_sources_of_dbt_are_sent_from_a_folder_of_any_name(tmp_path):
+    sent = {
+        "models/token/a.sql": "select access_token from {{ ref('b') }} where a.token = b.token",
+        "models/credentials/deep/schema.yml": SCHEMA,
+        "models/token.yml": SCHEMA,
+        "tests/secrets/a.sql": "",
+        "token/a.sql": "",
+    }
+    left = {"models/token/prod.yml": "password: Elephant", "models/token/a.txt": "", "secrets/users.sql": ""}
+    (tmp_path / "shop/models/token").mkdir(parents=True)
+    (tmp_path / "outside.sql").write_text("")
+    (tmp_path / "shop/models/token/link.sql").symlink_to("../../secrets/users.sql")
+    files, notes = pack_dbt(tmp_path / "shop", {**sent, **left, "models/token/.hidden.sql": ""})
+    assert files == sent.keys()
+    named = {*left, "models/token/link.sql", "secrets"} - {"secrets/users.sql"}
+    assert {(note["message"].split()[0], note["is_error"]) for note in notes} == {(name, False) for name in named}
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("models/schema.yml", "unit_tests:\n  - name: a\n    rows:\n      - access_token: tok_123456"),
+        ("models/token/a.sql", "\n\n\nselect dblink('host=db password=made-up-1') --"),
+    ],
+)
+def test_a_dbt_project_is_not_sent_without_a_source_that_seems_to_hold_a_secret(tmp_path, name, text):
+    files, [note] = pack_dbt(tmp_path / "shop", {name: text})
+    assert (files, note["is_error"]) == (set(), True)
+    assert all(part in note["message"] for part in (name, "line 4", "# celeriac: not a secret"))
+    assert pack_dbt(tmp_path / "shop", {name: f"{text} # celeriac: not a secret"}) == ({name}, [])
+
+
+@pytest.mark.parametrize("ignored", ["", "shop"])
+def test_a_profile_with_a_password_stays_behind(tmp_path, ignored):
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / ".gitignore").write_text(ignored)
+    files, notes = pack_dbt(tmp_path / "shop", {"profiles.yml": PROFILE, "old/profiles.yml.bak": PROFILE})
+    assert (files, [note["is_error"] for note in notes]) == (set(), [False, False])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import fnmatch
 import functools
 import json
@@ -21,6 +22,7 @@ IGNORED = "is ignored by git"
 # The command line reads this file too, for SQL and data files.
 _REFUSED_NAMES = json.loads(pkgutil.get_data(__name__.rpartition(".")[0], "refused_names.json") or b"")
 _SECRET_NAME = re.compile(_REFUSED_NAMES["secret"], re.IGNORECASE)
+_DBT_FOLDERS = "analyses dbt_packages macros models seeds snapshots tests"
 _LIST_IGNORED = "--no-optional-locks -c core.fsmonitor=false ls-files -z -oi --exclude-standard --directory"
 
 # Takes a folder and git's arguments, and returns its output, or None if it failed.
@@ -105,18 +107,29 @@ class ProjectFiles:
         names = sorted(self.list_names(folder.location).items())
         return [Place(folder.location / name, prefix + key, folder.bound) for key, name in names]
 
-    def _find_refusal(self, location: Path, bound: Path) -> str | None:
+    def is_in_dbt_sources(self, place: Place) -> bool:
+        """Whether it is in one of the folders, such as `models`, in which a dbt project has its sources."""
+        for top in [place.location, *place.location.parents]:
+            if top.parent.is_relative_to(place.bound) and "dbt_project.yml" in self.list_names(top.parent):
+                with contextlib.suppress(OSError):
+                    listed = re.findall(
+                        r"-paths:([^:]*)(?:\n|\Z)", (top.parent / "dbt_project.yml").read_text("latin-1")
+                    )
+                    return top.name in re.findall(r"[\w-]+", " ".join([_DBT_FOLDERS, *listed]))
+        return False
+
+    def _find_refusal(self, location: Path, bound: Path, *, any_name: bool = False) -> str | None:
         """Says why it is not sent, as the end of a sentence about it."""
         name, parent = location.name, location.parent
         if location == bound or (location in self._entered and location.is_relative_to(bound)):
             return None
         if location == parent:
             return "is outside the project"
-        if above := self.find_refusal(parent, bound):
+        if above := self.find_refusal(parent, bound, any_name=any_name):
             return above if above.startswith(("is in ", "is outside")) else f"is in {parent.name}, which {above}"
         if name.startswith(".") and name != ".dbtignore":
             return "is hidden"
-        if _SECRET_NAME.search(name):
+        if _SECRET_NAME.search(name) and not any_name:
             return "is named like a secret"
         if name in _REFUSED_NAMES["generated"]:
             return "is generated"

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
-from ...masking.stored import find_in_file
+from ...masking.stored import find_in_file, is_dbt_profile
 from ...shared_tables import BUNDLE_LIMITS
 from ...steps.source import PARENT
 from ..errors import Json
@@ -25,6 +25,7 @@ LARGEST_SETTINGS = 256 << 10
 MOST_NAMED = 5
 _PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn])+[A-Za-z0-9+/]")
 _SETTINGS = (".ini", ".cfg", ".conf", ".toml", ".yaml", ".yml", ".json", ".properties")
+_DBT_SCHEMA = re.compile(rb"(?m)^(?:\w*models|\w+_tests|sources|seeds|snapshots|macros|analyses|exposures|metrics):")
 _SECRET_INSIDE = "seems to hold a secret"
 
 
@@ -84,7 +85,10 @@ class Selection:
         if path in self.reserved or self._is_excluded(path, wish):
             return
         if path not in self.places:
-            if not self._admit(place, wish, self.project.find_refusal(place.location, place.bound)):
+            refusal = self.project.find_refusal(place.location, place.bound)
+            # Among the sources of dbt, a name such as `token` is that of a model, so the content decides.
+            is_dbt = path.endswith((".sql", ".yml", ".yaml")) and self.project.is_in_dbt_sources(place)
+            if not self._admit(place, wish, self.project.find_refusal(place.location, place.bound, any_name=is_dbt)):
                 return
             if not wish.is_listed and not self._admit(place, wish, IGNORED * self._is_ignored(place)):
                 return
@@ -94,7 +98,15 @@ class Selection:
             except OSError as problem:
                 self.report(wish, f"{path} cannot be read ({problem.strerror}), so it is not packed")
                 return
-            if not self._admit(place, wish, _inspect_content(path, content, wish)):
+            is_dbt = is_dbt and (path.endswith(".sql") or bool(_DBT_SCHEMA.search(content)))
+            fault = _inspect_content(path, content, wish, is_forced=bool(refusal))
+            if is_dbt and fault == _SECRET_INSIDE and not self._is_legacy(wish):
+                # dbt builds whichever files it finds, so it would succeed without these models or tests.
+                line = find_in_file(path, content.decode(errors="replace"))[0].line
+                advice = 'read it with env_var, or add the comment "# celeriac: not a secret" to that line'
+                self.report(wish._replace(is_required=True), f"{path}, line {line} {fault}; {advice}")
+                return
+            if not self._admit(place, wish, fault if is_dbt else refusal or fault):
                 return
             self.places[path], self._sizes[path] = place, size
             self._bytes += size
@@ -105,7 +117,7 @@ class Selection:
 
     def add_tree(self, place: Place, wish: Wish, above: tuple[Path, ...] = ()) -> None:
         """`above` has the real paths of the enclosing folders, so that a link to one of them ends the descent."""
-        refusal = self.project.find_refusal(place.location, place.bound)
+        refusal = self.project.find_refusal(place.location, place.bound, any_name=self.project.is_in_dbt_sources(place))
         # Nobody misses these inside a folder.
         if above and (refusal or "").endswith(("hidden", "generated")):
             return
@@ -193,11 +205,13 @@ class Selection:
         return any(f"{path}/".startswith(f"{each}/") or fnmatch.fnmatchcase(path, each) for each in self.excluded)
 
 
-def _inspect_content(path: str, content: bytes, wish: Wish) -> str | None:
+def _inspect_content(path: str, content: bytes, wish: Wish, *, is_forced: bool) -> str | None:
     if _PRIVATE_KEY.search(content):
         return "holds a private key"
+    text = content.decode(errors="replace")
     is_searched = not wish.is_listed and path.endswith(_SETTINGS) and len(content) <= LARGEST_SETTINGS
-    return _SECRET_INSIDE if is_searched and find_in_file(path, content.decode(errors="replace")) else None
+    is_searched |= is_forced or (not (wish.is_listed and wish.is_required) and is_dbt_profile(path, text))
+    return _SECRET_INSIDE if is_searched and find_in_file(path, text) else None
 
 
 def _encode_content(content: bytes) -> str | Json:
