@@ -85,10 +85,11 @@ def find_next_page(document: Any, path: str | None) -> NextPage | None:
                 fields[f"{name}.next"] = each.get("href", each.get("url"))
     signs, flags = [], []
     for name, value in fields.items():
-        if isinstance(value, bool) and (_HAS_MORE.search(_fold(name)) or _IS_LAST.search(_fold(name))):
-            flags.append(value != bool(_IS_LAST.search(_fold(name))))
+        folded = re.sub("[-_@]", "", name.lower())
+        if isinstance(value, bool) and (_HAS_MORE.search(folded) or _IS_LAST.search(folded)):
+            flags.append(value != bool(_IS_LAST.search(folded)))
             signs += [NextPage(name)] * flags[-1]
-        elif (found := _NEXT.search(_fold(name))) and value and value != "0":
+        elif (found := _NEXT.search(folded)) and value and value != "0":
             is_link = isinstance(value, str) and not found[2] and (found[1] or re.search(r"^/|\?|://", value))
             signs.append(NextPage(name, value if is_link else None))
         elif name == "offset" and isinstance(value, str) and value.strip("0123456789"):
@@ -102,10 +103,6 @@ def find_next_page(document: Any, path: str | None) -> NextPage | None:
     return min(signs, key=lambda each: each.link is None, default=None)
 
 
-def _fold(path: str) -> str:
-    return re.sub("[-_@]", "", path.lower())
-
-
 def _find_number(fields: dict[str, Any], names: str) -> int | None:
-    found = (value for path, value in fields.items() if re.fullmatch(names, _fold(path).rpartition(".")[2]))
+    found = (each for path, each in fields.items() if re.fullmatch(names, re.sub(r".*\.|_", "", path), re.I))
     return next((value for value in found if type(value) is int), None)

@@ -48,13 +48,11 @@ _USE_PYTHON = "read this API with a Python operator"
 def download(
     ctx: Context, connection: Connection, options: CsvOptions, scratch: Path
 ) -> tuple[list[DataFile], CsvOptions, str | None]:
-    """The pages as scratch files, the options for reading them, and a warning if further pages were not requested.
-
-    JSON records are collected in one array, so that their types do not depend on where a page ends.
-    """
+    """The pages as scratch files, the options for reading them, and a warning if further pages were not requested."""
     path, most, timeout = ctx.params["uri"], ctx.params["max_pages"], ctx.params["http_timeout"]
     url, name = build_url(ctx, "uri", connection, path), path.partition("?")[0].strip("/") or connection.name
     pages, rows, is_collected = dict[str, DataFile](), 0, bool(options.records)
+    # JSON records are collected in one array, so that their types do not depend on where a page ends.
     with (scratch / "records").open("wb") as collected:
         for number in itertools.count(1):
             label, file = f"page {number} of {name}" if pages else name, scratch / str(number)
