@@ -88,12 +88,12 @@ def find_next_page(document: Any, path: str | None) -> NextPage | None:
         folded = re.sub("[-_@]", "", name.lower())
         if isinstance(value, bool) and (_HAS_MORE.search(folded) or _IS_LAST.search(folded)):
             flags.append(value != bool(_IS_LAST.search(folded)))
-            signs += [NextPage(name)] * flags[-1]
+            signs += [NextPage(f'"{name}"')] * flags[-1]
         elif (found := _NEXT.search(folded)) and value and value != "0":
             is_link = isinstance(value, str) and not found[2] and (found[1] or re.search(r"^/|\?|://", value))
-            signs.append(NextPage(name, value if is_link else None))
+            signs.append(NextPage(f'"{name}"', value if is_link else None))
         elif name == "offset" and isinstance(value, str) and value.strip("0123456789"):
-            signs.append(NextPage(name))
+            signs.append(NextPage(f'"{name}"'))
     # Some APIs give a link even on their last page.
     if flags and not any(flags):
         return None
