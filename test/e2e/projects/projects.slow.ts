@@ -143,7 +143,7 @@ test('each broken file is reported with its line, and nothing changes', async ()
     const { valid, problems } = await json(command, folder)
     expect([valid, ...problems.map(({ file, line }) => `${relative(folder, file)}:${line}`)]).toEqual([
       false,
-      ...'a.yaml:11 d.yaml:1 exits.py:null load.sql:2 loop.py:3 step.py:3 syntax.py:2 travels.py:4'.split(
+      ...'a.yaml:11 b.yaml:5 d.yaml:1 exits.py:null load.sql:2 loop.py:3 step.py:3 syntax.py:2 travels.py:4'.split(
         ' ',
       ),
     ])
