@@ -144,6 +144,8 @@ export interface DagPlan extends PoolChoice {
   readonly scheduleValues?: JsonObject
   /** Present when the document says who is told of its runs. */
   readonly notify?: NotificationRules
+  /** The codes of the warnings that the document accepts. */
+  readonly silence?: readonly string[]
   /** Present when a run may take only so long from its start. */
   readonly timeoutMs?: number
   readonly operators: readonly PlanOperator[]
