@@ -1,3 +1,4 @@
+import { invalidTarget } from '@celeriac/core'
 import { createAlgorithmCatalog, parseDagDocument } from '@celeriac/dag'
 import { expect, test } from 'vitest'
 import { signedHeaders } from '../../src/notifications/channels/webhook.ts'
@@ -73,4 +74,14 @@ test.each([
 
 test('a misspelt target is a warning with the nearest name', () => {
   expect(read('{on_failure: pagr}').warnings).toMatchObject([{ line: 1, suggestion: 'pager' }])
+})
+
+test.each([
+  'hidden@example.org',
+  '{on_failure: "#alerts"}',
+  '{on_failure: [{task: hidden}]}',
+  '{on_failur: team}',
+])('with notify: %s, a failure goes to a target that cannot exist, and so shows as undelivered', (notify) => {
+  expect(read(notify).rules?.failure).toEqual([invalidTarget])
+  expect(targetsSetting().safeParse({ [invalidTarget]: { kind: 'task', task: 'a' } }).success).toBe(false)
 })

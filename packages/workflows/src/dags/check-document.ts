@@ -1,6 +1,7 @@
 import type { ProblemView, ValidationView } from '@celeriac/contracts'
 import {
   AppError,
+  invalidTarget,
   isAppError,
   partOf,
   placeholdersIn,
@@ -79,7 +80,9 @@ export function checkDocument(
   const { source, name, parsed } = parse(sent, givenName, rules)
   const hasForms = dependsOnForms(parsed.plan, rules.algorithms) || hasEncodings(parsed.plan)
   function hashContent(text: string): string {
-    const plain = contentHashOf(text, parsed.plan)
+    const own = contentHashOf(text, parsed.plan)
+    // Release 0.5 may have stored this source with a plan that drops its unreadable targets.
+    const plain = parsed.plan.notify?.failure.includes(invalidTarget) ? saltHash(own, 'notify') : own
     // Release 0.4 may have stored this source with a plan that ignores its edition.
     if (parsed.edition !== undefined) return saltHash(plain, 'edition')
     const hash = hasForms ? saltHash(plain, 'forms') : plain

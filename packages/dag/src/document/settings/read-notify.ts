@@ -3,6 +3,7 @@
  * a value that is not a name: it may be an address with a secret in it.
  */
 import {
+  invalidTarget,
   notificationEvents,
   targetNamePattern,
   type NotificationEvent,
@@ -40,13 +41,16 @@ export function readNotify(
   const path = ['notify']
   if (node.kind !== 'mapping') {
     warn(problems, path, 'notify is ignored: it must be a mapping, such as { on_failure: [team] }')
-    return null
+    return { failure: [invalidTarget], success: [], deadline: [], deadlineMs: null }
   }
   checkKeys(node, path, notifyKeys, problems)
   const valueOf = (key: string): unknown => node.entries.get(key)?.node.value ?? null
   const targetsOf = (event: NotificationEvent): string[] =>
     readTargets(valueOf(`on_${event}`) ?? [], [...path, `on_${event}`], known, problems)
-  const failure = targetsOf('failure')
+  const isMisspelt = [...node.entries.keys()].some(
+    (key) => !key.startsWith('x-') && !notifyKeys.used.includes(key),
+  )
+  const failure = isMisspelt && valueOf('on_failure') === null ? [invalidTarget] : targetsOf('failure')
   const deadlineMs = parseDeadlineMs(valueOf('deadline'))
   if (deadlineMs === null && valueOf('deadline') !== null)
     warn(problems, [...path, 'deadline'], `deadline is ignored: it ${deadlineRule}`)
@@ -71,7 +75,7 @@ export function readTargets(
         place,
         'this is ignored: write the name of a target (celeriac notifications targets lists them)',
       )
-      return []
+      return [invalidTarget]
     }
     if (known !== undefined && !known.includes(name)) {
       const message = `there is no target ${name}; nobody is notified until an administrator sets it up`
