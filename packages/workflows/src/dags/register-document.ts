@@ -227,7 +227,7 @@ export async function reviewDocument(
       ...checkTaskOperators(version.plan, deps),
       ...(schedule === null ? [] : await checkSchedule(toSettings(schedule, 0), timesRead, store)),
       ...(registered.schedule?.kind === 'changed'
-        ? checkChangedTimes(registered.schedule.schedule, timesRead)
+        ? await checkChangedTimes(registered.schedule.schedule, timesRead, store)
         : []),
       ...(registered.isScheduleRecreated ? [warnOfRecreation(version.name)] : []),
       ...(await checkNextFirings(following, deps)),

@@ -58,9 +58,10 @@ export async function describeSchedule(schedule: ScheduleRecord, store: Store): 
     dag === null ? new Set<never>() : await findTimesRead(dag.plan, store, valuesOf(schedule, dag.plan))
   const doubts = [
     ...(await checkSchedule(schedule, timesRead, store)),
-    ...checkChangedTimes(schedule, timesRead),
+    ...(await checkChangedTimes(schedule, timesRead, store)),
   ]
-  const warnings = [...(view.warnings ?? []), ...doubts.map(({ message }) => message)]
+  const shown = omitSilenced(doubts, dag?.plan.silence)
+  const warnings = [...(view.warnings ?? []), ...shown.map(({ message }) => message)]
   const { shortfalls, takesBackfills } = await findHolds(schedule, store)
   const coverage = shortfalls.map((each) => coverageView(each, takesBackfills))
   return {

@@ -13,7 +13,7 @@ import {
 import type { ProblemCode, Timetable } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
 import { compareRhythms, listSourceDags, loadDagSources, sampleDueTimes } from './dag-sources.ts'
-import { isFirstDueTime, timetableOfSchedule } from './schedule-times.ts'
+import { firingId, isFirstDueTime, timetableOfSchedule } from './schedule-times.ts'
 import { includesInterval, type TimeName } from './times-read.ts'
 
 type Rules = Pick<ScheduleSettings, 'spec' | 'catchUp' | 'overlap'>
@@ -40,20 +40,28 @@ export async function checkSchedule(
   ]
 }
 
-/** After a change of the times, the first interval joins up, but its date may repeat the last one or skip a day. */
-export function checkChangedTimes(schedule: ScheduleRecord, timesRead: ReadonlySet<TimeName>): ProblemView[] {
+/** After a change of the times, the first interval joins up, but a date may get two runs or none. */
+export async function checkChangedTimes(
+  schedule: ScheduleRecord,
+  timesRead: ReadonlySet<TimeName>,
+  store: Store,
+): Promise<ProblemView[]> {
   const { nextDueAt, tracked = null } = schedule
   const timetable = timetableOfSchedule(schedule)
   if (!timesRead.has('interval_date') || timetable === null || nextDueAt === null || tracked === null)
     return []
-  if (!isFirstDueTime(schedule, timetable, nextDueAt) || timetable.previous(nextDueAt) === tracked.endAt)
-    return []
-  const {
-    interval_start: start,
-    due_at: end,
-    interval_date: date,
-  } = timetable.timesAt(nextDueAt, tracked.endAt)
-  const message = `the first run under the new times covers ${start} to ${end}, and its run.interval_date is ${date}; a DAG that loads by date can repeat or miss a day here`
+  if (!isFirstDueTime(schedule, timetable, nextDueAt)) return []
+  const first = timetable.timesAt(nextDueAt, tracked.endAt)
+  const { interval_date: date, due_date: second } = first
+  // The last run has its dates in the old time zone. Its due date is the interval date that was to come next.
+  const last = (await store.findRunHead(firingId(schedule.id, tracked.endAt)))?.context
+  const awaited = last && last.interval_date < last.due_date ? last.due_date : date
+  const between = timetable.dateOf(timetable.next(findDay(date, timetable.dateOf).endAt - 1) ?? nextDueAt)
+  const isDoubled = date < awaited || (date === second && timetable.timesAt(nextDueAt).interval_date < date)
+  const skipped = awaited < date ? awaited : between < second ? between : null
+  const faults = [isDoubled && `two runs have ${date}`, skipped && `no run has ${skipped}`].filter(Boolean)
+  if (faults.length === 0) return []
+  const message = `${faults.join(' and ')} as run.interval_date, because the first run under the new times covers ${first.interval_start} to ${first.due_at}; select rows by run.interval_start and run.interval_end`
   return [toWarning('uneven_interval', message, 'schedule')]
 }
 
