@@ -100,6 +100,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unchecked_code',
   'unloadable_file',
   'duplicate_dag',
+  'similar_dag',
   'unknown_variable',
 ]
 

@@ -77,9 +77,7 @@ export const problemCodes = {
   restored_dag: warning('Somebody has archived the DAG, and applying its project restores it.'),
   dag_conflict: error('The project cannot publish a DAG under this name.'),
   dropped_intervals: warning('The DAG reads its interval, and its schedule can drop due times.'),
-  uneven_interval: warning(
-    'The DAG reads `run.interval_date`, and new times make its next interval shorter or longer.',
-  ),
+  uneven_interval: warning('The DAG reads `run.interval_date`, and new times give a date two runs or none.'),
   sources_out_of_step: warning(
     'The due times of the DAG sources of `schedule.after` do not fit each other, or those of the schedule.',
   ),
@@ -127,6 +125,7 @@ export const problemCodes = {
   // Projects
   unloadable_file: error('A file of a folder cannot be read, or its Python does not compile to DAGs.'),
   duplicate_dag: error('Two DAGs of a folder have the same name.'),
+  similar_dag: warning('A source or a called DAG is not in the folder, but a DAG with a similar name is.'),
   unknown_variable: error('The project file defines no such variable.'),
   // Edges
   too_many_edges: error('There are more edges than the limit.'),
