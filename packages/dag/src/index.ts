@@ -39,6 +39,7 @@ export {
 export { editionDefaults, latestEdition, readEdition } from './document/settings/editions.ts'
 export { type DagMetadata, formerSourceOf, metadataOf } from './document/settings/read-metadata.ts'
 export { deadlineRule, parseDeadlineMs } from './document/settings/read-notify.ts'
+export { omitSilenced, readSilencedCodes } from './document/settings/read-silence.ts'
 export { usualSchedule } from './document/settings/usual-schedule.ts'
 export { composeYaml } from './document/yaml/compose-yaml.ts'
 export { mapChildren } from './document/yaml/map-children.ts'

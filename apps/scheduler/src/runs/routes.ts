@@ -10,7 +10,7 @@ import {
   type RunView,
 } from '@celeriac/contracts'
 import type { HeldVersion } from '@celeriac/core'
-import type { DocumentSchedule } from '@celeriac/dag'
+import { omitSilenced, type DocumentSchedule } from '@celeriac/dag'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
   checkHandTimes,
@@ -247,11 +247,10 @@ async function submit(
       ...(head.isDryRun && { is_dry_run: true }),
       ...(sourceId !== undefined && { reuse: { run_id: sourceId, due_at: head.context?.due_at ?? null } }),
       ...told,
-      warnings: [
-        ...told.warnings,
-        ...doubts,
-        ...(await checkPriority({ head, plan: asked.dag.plan }, deps.store)),
-      ],
+      warnings: omitSilenced(
+        [...told.warnings, ...doubts, ...(await checkPriority({ head, plan: asked.dag.plan }, deps.store))],
+        asked.dag.plan.silence,
+      ),
     },
   }
 }

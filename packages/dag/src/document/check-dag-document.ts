@@ -30,6 +30,7 @@ import type { DagMetadata } from './settings/read-metadata.ts'
 import { withPools } from './settings/read-pools.ts'
 import { readNotify } from './settings/read-notify.ts'
 import { readRunTimeout } from './settings/read-run-timeout.ts'
+import { readSilencedCodes } from './settings/read-silence.ts'
 import { readShape } from './read-shape.ts'
 import { warnOfSecrets } from './stored-secrets.ts'
 import { readYaml } from './yaml/read-yaml.ts'
@@ -78,6 +79,7 @@ export function readDagParts(source: string, options: CheckDagOptions) {
   const root = readYaml(text, limits, problems)
   if (root === null) return { parts: null, problems }
   problems.locateIn(root)
+  problems.silence = readSilencedCodes(root, problems)
   const shape = readShape(root, limits, problems)
   if (shape === null) return { parts: null, problems }
   const executors = options.executors ?? ['local', 'dc']
@@ -151,6 +153,7 @@ function checkParts(
       ...plan,
       ...parameters,
       ...(notify && { notify }),
+      ...(problems.silence.length > 0 && { silence: problems.silence }),
       ...(timeoutMs !== null && { timeoutMs }),
       operators: withGuards(
         withFrames(

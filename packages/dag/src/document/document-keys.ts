@@ -27,6 +27,7 @@ export const documentKeys: KnownKeys = {
     'frames',
     'notify',
     'callers',
+    'silence',
     'max_active_runs',
     'timeout',
     'pool',

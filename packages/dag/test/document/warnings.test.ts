@@ -54,3 +54,25 @@ test('warnings are listed among the errors when there are both', () => {
     'invalid_value 9:16 dag.operator_details.read.timeout',
   ])
 })
+
+test('silence hides the warnings that it names, and no other', () => {
+  const doubtful = `${read}      tiemout: 10s\n      cache: 1d\n`
+  expect(findings(`silence: [unknown_key]\n${doubtful}`)).toEqual([
+    'ignored_key 10:7 dag.operator_details.read.cache',
+  ])
+  expect(parsed(`silence: unknown_pool\n${read}`).plan.silence).toEqual(['unknown_pool'])
+})
+
+test.each([
+  ['unknown_kye', { code: 'invalid_value', suggestion: 'unknown_key' }],
+  ['event_cycle', { code: 'invalid_value', message: expect.stringContaining('errors cannot') }],
+  ['constructor', { code: 'invalid_value' }],
+])('silence refuses %s', (code, problem) => {
+  expect(parse(`silence: [${code}]\n${read}`)).toMatchObject({ ok: false, problems: [problem] })
+})
+
+test('a verdict at the top stays a warning, which silence cannot hide', () => {
+  expect(findings(`silence: [input_unchanged, ignored_key]\n${read}`)).toEqual([
+    'ignored_key 1:11 silence[0]',
+  ])
+})

@@ -4,6 +4,7 @@
  */
 import type { AppliedDagView, ApplyBody, ApplyProblemView, ApplyResultView } from '@celeriac/contracts'
 import type { DagHead, DagVersionRecord, RegisteredDag, ScheduleRecord, Store } from '@celeriac/core'
+import { omitSilenced } from '@celeriac/dag'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { checkDagCalls } from '../children/check-calls.ts'
 import { toWarning } from '../schedules/schedule-warnings.ts'
@@ -46,10 +47,12 @@ export async function applyProject(
   codeGate: CodeGate,
   deps: RegistrationDeps,
 ): Promise<ApplyResultView> {
-  const { documents, problems } = await readProject(request, codeGate, deps)
+  const { documents, problems: found } = await readProject(request, codeGate, deps)
   return deps.store.changeDags(
     async (store) => {
-      const dags = await new ProjectChange(request, problems, { ...deps, store }).carryOut(documents)
+      const dags = await new ProjectChange(request, found, { ...deps, store }).carryOut(documents)
+      const silenceOf = new Map(documents.map(({ index, plan }) => [index, plan.silence]))
+      const problems = found.flatMap((each) => omitSilenced([each], silenceOf.get(each.document ?? -1)))
       // Without any worker, a missing connection says nothing about the documents.
       const excused = deps.hasLiveWorkers?.() === false ? 'unknown_connection' : null
       const valid = problems.every(

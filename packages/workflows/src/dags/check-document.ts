@@ -127,6 +127,7 @@ export function validateDocument(
   readonly naming?: NamingDocument
   readonly follower?: FollowingDocument
   readonly timesRead?: readonly TimeName[]
+  readonly silence?: readonly string[]
 } {
   try {
     const { source, name, parsed } = parse(sent, givenName, rules)
@@ -151,6 +152,7 @@ export function validateDocument(
         naming: { name: dagName, source, schedule, plan: { operators } },
       }),
       ...(timesRead.length > 0 && { timesRead }),
+      ...(parsed.plan.silence && { silence: parsed.plan.silence }),
       ...(poolUses.length > 0 && { poolUses }),
       ...(connectionUses.length > 0 && { connectionUses }),
       ...(parsed.bundleUses && { bundleUses: parsed.bundleUses }),

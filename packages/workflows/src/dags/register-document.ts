@@ -10,7 +10,8 @@ import {
   type RegisteredDag,
   type Store,
 } from '@celeriac/core'
-import { latestEdition, type DatasetUse, type AlgorithmCatalog, type DocumentSchedule } from '@celeriac/dag'
+import { latestEdition, omitSilenced } from '@celeriac/dag'
+import type { DatasetUse, AlgorithmCatalog, DocumentSchedule } from '@celeriac/dag'
 import { checkDagCalls } from '../children/check-calls.ts'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
 import { checkDocumentSources } from '../schedules/check-sources.ts'
@@ -118,11 +119,8 @@ async function storeAndReview(
 ): Promise<RegisteredDocument> {
   const stored = await storeDocument(read, options, deps)
   const registered = await reviewDocument(read, stored, deps, options.isDraft)
-  if (registered.replaced === null) return registered
-  return {
-    ...registered,
-    warnings: [...registered.warnings, ...(await checkReplacement(stored.version, deps.store))],
-  }
+  const more = registered.replaced === null ? [] : await checkReplacement(stored.version, deps.store)
+  return { ...registered, warnings: omitSilenced([...registered.warnings, ...more], read.plan.silence) }
 }
 
 /** Keeps the variables of one target from a server to which the project has applied another. */

@@ -1,7 +1,7 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import type { ValidationView } from '@celeriac/contracts'
 import type { Store } from '@celeriac/core'
-import type { AlgorithmCatalog } from '@celeriac/dag'
+import { omitSilenced, type AlgorithmCatalog } from '@celeriac/dag'
 import { checkDagCalls } from '../children/check-calls.ts'
 import { checkPools } from '../pools/unknown-pools.ts'
 import { checkDocumentSources } from '../schedules/check-sources.ts'
@@ -32,6 +32,7 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
     follower: unbound,
     naming,
     timesRead: ownTimes = [],
+    silence,
     ...verdict
   } = await deps.documents.do('validate', sent)
   const bound = naming && (await resolveDocumentNames(naming, deps))
@@ -65,6 +66,6 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
     ...verdict,
     ...(includesInterval(timesRead) && { reads_interval: true }),
     valid: verdict.valid && missing.every(({ severity }) => severity !== 'error'),
-    problems,
+    problems: omitSilenced(problems, silence),
   }
 }

@@ -10,6 +10,7 @@ import {
   type ScheduleWait,
   type Store,
 } from '@celeriac/core'
+import { omitSilenced } from '@celeriac/dag'
 import { isoOf } from '@celeriac/runtime'
 import { findScheduledDag } from './coverage.ts'
 import { findSchedule } from './dag-schedules.ts'

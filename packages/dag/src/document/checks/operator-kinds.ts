@@ -119,7 +119,7 @@ export function readSensitivity({ details, path, problems }: OperatorSite): Chec
 export function readSilence({ details, path, problems }: OperatorSite): string[] {
   return [present(details, 'silence')?.value ?? []].flat().flatMap((code) => {
     if (typeof code === 'string' && isVerdict(code)) return code
-    const message = `${show(code)} is ignored: silence takes the codes of verdicts, such as input_unchanged`
+    const message = `${show(code)} is ignored: silence takes the codes of verdicts, such as input_unchanged; silence a warning at the top of the document`
     const suggestion = typeof code === 'string' ? problems.nearest(code, Object.keys(verdicts)) : undefined
     problems.add({ code: 'ignored_key', message, path: [...path, 'silence'], suggestion })
     return []

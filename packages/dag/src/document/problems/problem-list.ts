@@ -28,6 +28,8 @@ const keptPerListed = 10
 
 /** Collects the problems of one document. */
 export class ProblemList {
+  /** The codes of the warnings that are left out from now on. */
+  silence: readonly string[] = []
   readonly #positionOf: (offset: number) => SourcePosition
   readonly #limit: number
   readonly #reports: (ProblemReport & { readonly offset: number })[] = []
@@ -78,6 +80,7 @@ export class ProblemList {
   }
 
   add(report: ProblemReport): void {
+    if (this.silence.includes(report.code)) return
     if (this.#spoiled.size > 0 && this.#spoiled.has(`at ${formatPath(report.path)}`)) return
     const { severity } = problemCodes[report.code]
     this.#counts[severity] += 1
