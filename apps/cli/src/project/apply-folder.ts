@@ -16,6 +16,7 @@ import { identifyFolder, readCommit } from './git-source.ts'
 import { loadFolder, type FolderOptions } from './load-folder.ts'
 import { fileError, inFile, isError, sortProblems, type FileProblem, type LoadedDag } from './loaded-dags.ts'
 import type { Project } from './project-file.ts'
+import { omitSilencedBy } from './silenced-problems.ts'
 import { projectFileName } from './targets.ts'
 
 export interface ApplyFlags extends RemoteFlags {
@@ -49,7 +50,8 @@ export async function applyFolder(
     throw usageFault(
       `${folder} holds no DAG, so nothing was changed; name the folder that has the DAGs or their ${projectFileName}, or remove a last DAG with celeriac dags archive`,
     )
-  const unsendable = [...unloaded, ...dags.flatMap(({ file, problems }) => inFile(file, problems))]
+  const doubted = dags.flatMap(({ file, text, problems }) => inFile(file, omitSilencedBy(text, problems)))
+  const unsendable = [...unloaded, ...doubted]
   const local = [...unsendable, ...(syntaxCheck ? await checkCode(dags) : [])]
   const shown = (file: string): string => join(folder, relative(folder, join(root, file)))
   let changes: Awaited<ReturnType<typeof listChanges>> = new Map()

@@ -13,6 +13,7 @@ import {
   type LoadedDag,
 } from './loaded-dags.ts'
 import { runPythonJob } from './python-jobs.ts'
+import { omitSilencedBy } from './silenced-problems.ts'
 
 type Language = 'python' | 'duckdb' | 'expression' | 'bound'
 type Path = readonly (string | number)[]
@@ -38,7 +39,12 @@ export async function checkCode(
   const suspects = dags.filter(mayHoldCode)
   if (suspects.length === 0) return []
   const algorithms = known ?? (await installedAlgorithms(null))
-  const snippets = suspects.flatMap((dag) => [...listWritten(dag, algorithms), ...listBundled(dag)])
+  const snippets = suspects.flatMap((dag) =>
+    [...listWritten(dag, algorithms), ...listBundled(dag)].map((snippet): Snippet => ({
+      ...snippet,
+      place: (problem) => omitSilencedBy(dag.text, snippet.place(problem)),
+    })),
+  )
   if (snippets.length === 0) return []
   const python = await (await import('@celeriac/worker/python')).findPresentPython()
   const findings: Finding[] = []

@@ -1,9 +1,10 @@
 /** Checks documents without a server, with the server's parser. */
 import type { DagVersionRecord } from '@celeriac/core'
-import { parseDagDocument, type DagParseResult, type ParseDagOptions } from '@celeriac/dag'
+import { nearestName, parseDagDocument, type DagParseResult, type ParseDagOptions } from '@celeriac/dag'
 import { checkDagCalls } from '@celeriac/workflows/calls'
 import { checkDataFiles } from '../steps/data-files.ts'
-import { inFile, isError, type FileProblem, type LoadedDag } from './loaded-dags.ts'
+import { fileError, inFile, isError, type FileProblem, type LoadedDag } from './loaded-dags.ts'
+import { omitSilencedBy, readPlaces } from './silenced-problems.ts'
 
 export interface CheckedDag extends LoadedDag {
   readonly parsed: DagParseResult
@@ -23,11 +24,8 @@ export function checkOffline(dag: LoadedDag, rules: ParseDagOptions): CheckedDag
     code: 'relative_path',
     severity: 'warning' as const,
   }))
-  return {
-    ...dag,
-    parsed,
-    problems: inFile(dag.file, [...dag.problems, ...dag.relocate(found), ...unreadable]),
-  }
+  const own = omitSilencedBy(dag.text, [...dag.problems, ...unreadable])
+  return { ...dag, parsed, problems: inFile(dag.file, [...own, ...dag.relocate(found)]) }
 }
 
 /** Checks the calls between these DAGs. Any other DAG may exist on the server. */
@@ -56,4 +54,28 @@ export async function checkCallsAmong(dags: readonly CheckedDag[]): Promise<File
     problems.push(...inFile(file, relocate(found.filter(({ code }) => code !== 'unknown_dag'))))
   }
   return problems
+}
+
+/** A source or a called DAG that the folder lacks may exist on the server, so only a near miss is a warning. */
+export function checkSimilarNames(dags: readonly CheckedDag[]): FileProblem[] {
+  const names = dags.flatMap(({ parsed }) => (parsed.ok ? (parsed.name ?? []) : []))
+  return dags.flatMap(({ parsed, text, file, relocate }) => {
+    if (!parsed.ok || parsed.plan.silence?.includes('similar_dag')) return []
+    const others = names.filter((name) => name !== parsed.name)
+    const check = (name: string, ...path: (string | number)[]): FileProblem[] => {
+      const suggestion = names.includes(name) ? undefined : nearestName(name, others)
+      if (suggestion === undefined) return []
+      const message = `the folder has no DAG ${name}; did you mean ${suggestion}? If not, add silence: [similar_dag]`
+      const place = { ...readPlaces(text).locate(path), suggestion, severity: 'warning' } as const
+      return inFile(file, relocate([{ ...fileError(file, 'similar_dag', message), ...place }]))
+    }
+    const { spec, afterPath = [] } = parsed.schedule ?? {}
+    const sources = Array.isArray(spec?.after)
+      ? spec.after.map((each) => ('dag' in each ? each.dag : ''))
+      : []
+    const calls = parsed.plan.operators.flatMap(({ id, wait }) =>
+      wait?.kind === 'run' ? check(wait.dag, 'dag', 'operator_details', id, 'run') : [],
+    )
+    return [...sources.flatMap((name, index) => check(name, ...afterPath, index)), ...calls]
+  })
 }

@@ -12,6 +12,7 @@ import { findFiles, isDagDocument } from './find-files.ts'
 import { fileError, inFile, type FileProblem, type LoadedDag, type LoadedFiles } from './loaded-dags.ts'
 import type { Project, Target } from './project-file.ts'
 import { runPythonJob } from './python-jobs.ts'
+import { omitSilencedBy } from './silenced-problems.ts'
 
 export interface FolderOptions {
   readonly project: Project | null
@@ -57,7 +58,8 @@ export async function loadFolder(folder: string, options: FolderOptions): Promis
     else {
       const packed = packCompiled(result)
       dags.push({ ...(target === null ? packed : fillTarget(packed, target)), file: shown(result.file) })
-      problems.push(...warnOfCheckoutPath(result, shown(result.file), project?.root ?? resolve(folder)))
+      const doubts = warnOfCheckoutPath(result, shown(result.file), project?.root ?? resolve(folder))
+      problems.push(...omitSilencedBy(packed.text, doubts))
     }
   }
   return { dags, problems: [...problems, ...checkNames(dags)] }

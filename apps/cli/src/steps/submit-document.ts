@@ -66,7 +66,9 @@ export async function submitDocument<Answer extends object>(
     ? await (await import('./data-files.ts')).uploadDataFiles(loaded, client, flags, io)
     : loaded
   const { text, bundles, relocate } = dag
-  const problems = [...dag.problems]
+  const problems = text.includes('silence')
+    ? (await import('../project/silenced-problems.ts')).omitSilencedBy(text, dag.problems)
+    : [...dag.problems]
   if (flags.syntaxCheck === true && mayHoldCode(dag))
     problems.push(...(await (await import('../project/check-code.ts')).warnOfCode([dag])))
   if (problems.some(isError)) {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runCli, stubServer } from '../cli-harness.ts'
+import { createFolder, yamlDag } from './project-folders.ts'
 
 let directory: string
 beforeAll(async () => {
@@ -69,4 +70,29 @@ test('a service starts with the algorithms that are whole', async () => {
   expect(stdout.split('\n')).toContain('algo_local_read_file')
   expect(stdout.split('\n')).not.toContain('algo_local_broken')
   expect(stdout + stderr).toMatch(/algo_local_broken\.json.*skipping an algorithm/)
+})
+
+test.each([
+  ['a source', 'schedule: { after: [{ dag: scr }] }', '{ wait: 0 }', 'schedule.after[0]'],
+  ['a called DAG', '', '{ run: scr }', 'dag.operator_details.a.run'],
+])('%s whose name is close to one in the folder fails a strict check', async (_, top, operator, path) => {
+  const check = async (more: string) => {
+    const folder = createFolder({
+      'src.yaml': yamlDag('src'),
+      'next.yaml': yamlDag('next', operator, `${top}\n${more}`),
+      // These may be on the server, and a DAG is not taken to mean itself.
+      'other.yaml': yamlDag('daily_eu', '{ run: src }', 'schedule: { after: [{ dag: daily_us }] }'),
+    })
+    const { code, out } = await runCli('validate', folder, '--strict', '--json')
+    return [code, JSON.parse(out).problems]
+  }
+  expect(await check('')).toMatchObject([4, [{ code: 'similar_dag', suggestion: 'src', path }]])
+  expect(await check('silence: similar_dag')).toEqual([0, []])
+})
+
+test('silence covers the warnings that only the command line gives', async () => {
+  const reader = '{ algo_name: read_file, params: { path: absent.csv } }'
+  const codeWith = async (top: string) =>
+    (await validate('reader.yaml', yamlDag('reader', reader, top), '--strict')).code
+  expect([await codeWith(''), await codeWith('silence: [relative_path]')]).toEqual([4, 0])
 })
