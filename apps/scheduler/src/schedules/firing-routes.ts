@@ -9,7 +9,8 @@ import { scheduleParams } from '../http/path-params.ts'
 export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
   defineRoute('POST /api/v1/schedules/{name}/trigger', {
     operationId: 'triggerSchedule',
-    summary: 'Fires a schedule now, in addition to its due times. Works for disabled schedules too.',
+    summary:
+      'Fires a schedule now, or retries its failed firings on events. Works for disabled schedules too.',
     description: 'Starts even if earlier firings are still running. A task is sent within a second.',
     access: 'editor',
     ownership: 'schedule_trigger',
@@ -24,6 +25,7 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
       'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',
       'LIMIT_OPEN_RUNS',
+      'STORE_CONFLICT',
     ],
     takesWork: true,
     async handle({ params }, deps) {

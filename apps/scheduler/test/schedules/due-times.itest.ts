@@ -95,11 +95,44 @@ describe('a warning is given', () => {
     expect(await warned('unscheduled')).toEqual([])
   })
 
-  test('if new times shift the date that a DAG reads', async () => {
-    const dag = await time.begin(nightly, byDate)
-    await time.visit('02T02:00')
-    const { warnings } = await time.publish(dag, { ...nightly, cron: '0 1 * * *' }, byDate)
-    expect(codesOf(warnings)).toEqual(['uneven_interval'])
+  test.each([
+    ['0 2 * * *', '02T02:00', { cron: '0 23 * * *' }, 'two runs have 2024-01-02'],
+    ['0 23 * * *', '02T23:00', { cron: '0 1 * * *' }, 'no run has 2024-01-03'],
+    ['0 2 * * *', '02T02:00', { timezone: 'America/New_York' }, 'two runs have 2024-01-01'],
+    ['0 23 * * *', '02T23:00', { timezone: 'Asia/Tokyo' }, '2024-01-03 and no run has 2024-01-02'],
+    ['0 2 * * *', '02T02:00', { cron: '0 1 * * *' }, null],
+    ['0 2 * * *', '02T02:00', { cron: '30 * * * *' }, null],
+  ])('if a change from %s after %s to %j doubles or skips a date', async (cron, last, change, expected) => {
+    const dag = await time.begin({ ...nightly, cron }, byDate)
+    await time.call('POST', 'schedules', { name: 'own', when: { cron }, target: { dag }, catch_up: 'all' })
+    await time.visit(last, cron === '0 23 * * *' ? '03T12:00' : '02T03:00')
+    const { warnings } = await time.publish(dag, { ...nightly, cron, ...change }, byDate)
+    const edited = await time.call('PATCH', 'schedules/own', { when: { cron, ...change } })
+    const messages = expected === null ? [] : [expect.stringContaining(expected)]
+    expect(warnings).toMatchObject(messages.map((message) => ({ code: 'uneven_interval', message })))
+    expect(edited.body.warnings ?? []).toEqual(messages)
+  })
+
+  test('by no route if the document silences it', async () => {
+    const silence = ['dropped_intervals', 'empty_interval', 'unknown_pool']
+    const dag = { operator_details: { load: reader } }
+    const source = JSON.stringify({
+      name: 'quiet',
+      edition: 2027,
+      schedule: '@daily',
+      pool: 'no',
+      silence,
+      dag,
+    })
+    const project = { project: 'quiet', strict: true, documents: [{ source, file: 'quiet.yaml' }] }
+    expect((await time.call('POST', 'dags/validate', { source })).body.problems).toEqual([])
+    expect((await time.call('POST', 'dags', { source })).body.warnings).toEqual([])
+    expect((await time.call('POST', 'applies', project)).body).toMatchObject({
+      applied: true,
+      problems: [],
+    })
+    expect((await time.call('GET', 'schedules/quiet')).body.warnings).toBeUndefined()
+    expect((await run('quiet', {})).warnings).toEqual([])
   })
 
   test('for a triggered run, whose time the next due time covers again', async () => {
@@ -130,5 +163,57 @@ describe('a warning is given', () => {
     await time.publish('other', { cron })
     const { warnings } = await time.publish('both', { after: [{ dag: 'sundays' }, { dag: 'other' }] })
     expect(codesOf(warnings)).toEqual(expected)
+  })
+})
+
+describe('a trigger after event firings that could not start', () => {
+  const broken = { parameters: { region: { type: 'string' } } }
+  const trigger = () => time.call('POST', 'schedules/follower/trigger')
+
+  /** The follower lacks a value for the first two days. Returns the source and the follower. */
+  async function failTwice(operator: object): Promise<[string, string]> {
+    const source = await time.begin(nightly)
+    const dag = `after-${source}`
+    await time.publish(dag, null, operator)
+    const when = { after: [{ dag: source }] }
+    await time.call('POST', 'schedules', { name: 'follower', when, target: { dag }, overlap: 'queue' })
+    await time.publish(dag, null, { task: 'load', args: ['${{ parameters.region }}'] }, broken)
+    for (const day of ['02T02:00', '03T02:00']) await succeed(source, day)
+    expect((await trigger()).body.code).toBe('VALIDATION_PARAMETERS_INVALID')
+    await time.publish(dag, null, operator)
+    return [source, dag]
+  }
+
+  async function succeed(source: string, day: string): Promise<void> {
+    await time.visit(day)
+    await time.end(source, 'succeeded')
+    await time.visit(day)
+  }
+
+  test('starts them once each and in order, with the times of their events', async () => {
+    const [source, dag] = await failTwice(reader)
+    await succeed(source, '04T02:00')
+    await time.end(dag, 'succeeded')
+    const { body } = await trigger()
+    expect(body).toMatchObject({ cause: 'event', state: 'started', run_id: body.id })
+    await time.visit('04T03:00')
+    expect(await time.spans(dag)).toEqual(['01T02:00 02T02:00', '03T02:00 04T02:00'])
+    await time.end(dag, 'succeeded')
+    await time.visit('04T03:00')
+    expect(await time.spans(dag)).toEqual(['01T02:00 02T02:00', '02T02:00 03T02:00', '03T02:00 04T02:00'])
+    expect((await trigger()).body.cause).toBe('manual')
+  })
+
+  test('leaves out a day that was backfilled meanwhile', async () => {
+    const [, dag] = await failTwice(reader)
+    await time.backfill(dag, { from: '2024-01-02', to: '2024-01-02', when: { cron: nightly.cron } })
+    await trigger()
+    expect(await time.spans(dag)).toEqual(['01T02:00 02T02:00', '02T02:00 03T02:00'])
+  })
+
+  test('does not go back to older data if a later firing has done the same work', async () => {
+    const [source] = await failTwice({ task: 'poll' })
+    await succeed(source, '04T02:00')
+    expect((await trigger()).body.cause).toBe('manual')
   })
 })

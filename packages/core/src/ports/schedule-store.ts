@@ -95,6 +95,8 @@ export interface FireRequest {
     readonly read: readonly Pick<PendingEvent, 'id' | 'isSeen'>[]
     readonly kept: readonly Pick<ScheduleEvent, 'id'>[]
   }
+  /** Present for the cause `manual`. Of these failed firings, the first is `due` and starts now. The others wait. */
+  readonly retried?: readonly string[]
   /** Firings, and events that wait for other sources, whose deadline counts from the end of this interval. */
   readonly deadlines?: readonly AwaitedInterval[]
   /** The latest of the due times that passed without a firing. It is recorded as skipped, for all of them. */

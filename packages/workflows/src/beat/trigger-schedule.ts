@@ -1,4 +1,4 @@
-import { AppError, isErrorCode, type FiringRecord } from '@celeriac/core'
+import { AppError, isErrorCode, maxWaitingFirings, type FiringRecord } from '@celeriac/core'
 import { gated } from '../runs/admission.ts'
 import { announceRun } from '../runs/announce-run.ts'
 import type { SubmissionDeps } from '../runs/submit-run.ts'
@@ -6,18 +6,24 @@ import { findSchedule, scheduleNotFound } from '../schedules/dag-schedules.ts'
 import { findScheduledDag } from '../schedules/coverage.ts'
 import { findTimesRead } from '../schedules/times-read.ts'
 import { withTrace } from '../runs/run-trace.ts'
-import { resolveStart } from '../schedules/resolve-start.ts'
+import { findStarter } from '../schedules/resolve-start.ts'
+import { listOwedFirings } from './failed-firings.ts'
 
-/** Fires a schedule now, in addition to its due times. Throws NOT_FOUND_SCHEDULE, or the error that refuses its run. */
+/** Fires a schedule now, or retries its failed event firings. Throws NOT_FOUND_SCHEDULE, or the error that refuses its run. */
 export async function triggerSchedule(
   name: string,
   deps: SubmissionDeps,
 ): Promise<FiringRecord & { readonly warnings?: string[] }> {
   const { store, newId } = deps
   const schedule = await findSchedule(name, store)
-  const asked = { id: newId(), dueAt: await store.readClock() }
-  const resolved = await resolveStart(schedule, asked, deps)
-  const start = gated(withTrace(resolved, schedule.name, asked.id), deps.admission)
+  const startOf = (await findStarter(schedule.target, deps))(schedule)
+  const owed: FiringRecord[] = []
+  for (const each of await listOwedFirings(schedule, store))
+    if ((await startOf(each)).kind !== 'refused') owed.push(each)
+  // New events need room in the queue, and the waiting firings of a disabled schedule would never start.
+  const retried = owed.slice(0, schedule.isEnabled ? maxWaitingFirings / 2 : 1).map(({ id }) => id)
+  const asked = owed[0] ?? { id: newId(), dueAt: await store.readClock() }
+  const start = gated(withTrace(await startOf(asked), schedule.name, asked.id), deps.admission)
   if (start.kind === 'refused')
     throw new AppError(isErrorCode(start.code) ? start.code : 'INTERNAL_ERROR', start.message, {
       details: { schedule: schedule.name },
@@ -26,17 +32,21 @@ export async function triggerSchedule(
     schedule,
     cause: 'manual',
     due: [asked],
+    ...(retried.length > 0 && { retried }),
     missed: null,
     nextDueAt: null,
     start,
   })
-  const [firing] = outcome.kind === 'fired' ? outcome.firings : []
   // It was removed in the meantime.
-  if (firing === undefined) throw scheduleNotFound(name)
+  if (outcome.kind === 'taken') throw scheduleNotFound(name)
+  const [firing] = outcome.firings
+  if (firing === undefined) throw new AppError('STORE_CONFLICT', 'the firing has just been retried')
   if (firing.kind === 'run') {
     announceRun(firing.id, deps)
     deps.admission.kick()
   }
+  const retries = `this retries the oldest ${retried.length} of ${owed.length} failed firings, with the times and data of their events`
+  if (retried.length > 0) return { ...firing, warnings: [retries] }
   const dag = schedule.nextDueAt === null ? null : await findScheduledDag(schedule, store)
   if (dag === null || !(await findTimesRead(dag.plan, store)).has('interval_start')) return firing
   const warning =

@@ -73,7 +73,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       })
 
   defineClientCommand(schedules, 'trigger', { json: 'firing' })
-    .description('trigger a schedule now, in addition to its scheduled times')
+    .description('trigger a schedule now, or retry its firings on events that could not start')
     .examples('celeriac schedules trigger nightly --json')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {

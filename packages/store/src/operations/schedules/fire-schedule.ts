@@ -21,6 +21,7 @@ import { isEnabledText } from './columns.ts'
 import { takeNews } from './events.ts'
 import { reviewHeldFirings } from './held-firings.ts'
 import { fateOfStart, insertFiring, reachedByStart, writeStart, type FiringFate } from './start-firing.ts'
+import { retryFirings } from './waiting-firings.ts'
 import { blockUntilSuccess, hasBlocker } from './waits.ts'
 
 /**
@@ -75,9 +76,11 @@ async function fireNow(db: Queryable, request: FireRequest): Promise<readonly Fi
     const reached = await reachedByStart(db, start)
     if (reached !== null) throw openRunLimitReached(reached)
     const fate = fateOfStart(start, request.schedule)
-    const firing = await insertFiring(db, request.schedule, { id, dueAt, cause: 'manual' }, fate)
+    const firing = request.retried
+      ? await retryFirings(db, request.retried, fate)
+      : await insertFiring(db, request.schedule, { id, dueAt, cause: 'manual' }, fate)
     if (firing === null) continue
-    await writeStart(db, id, start, request.schedule, extraRunMark)
+    await writeStart(db, id, start, request.schedule, request.retried ? undefined : extraRunMark)
     fired.push(firing)
   }
   return fired

@@ -1,11 +1,11 @@
 import { sql } from 'drizzle-orm'
-import { decideFiring, type ScheduleRecord } from '@celeriac/core'
-import type { Operation, Statement } from '../../database.ts'
+import { decideFiring, type FiringRecord, type ScheduleRecord } from '@celeriac/core'
+import type { Operation, Queryable, Statement } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { isUuid } from '../../uuid.ts'
 import { hasEnded, settleActiveFirings } from './active-firings.ts'
 import { firingColumns, isEnabledText, scheduleColumns } from './columns.ts'
-import { fateOfStart, reachedByStart, settleFiring, writeStart } from './start-firing.ts'
+import { fateOfStart, reachedByStart, settleFiring, writeStart, type FiringFate } from './start-firing.ts'
 import { blockUntilSuccess, hasBlocker } from './waits.ts'
 
 /**
@@ -66,4 +66,15 @@ export const startWaitingFiring: Operation<'startWaitingFiring'> = async (databa
     await blockUntilSuccess(db, schedule, firing, start)
     return { kind: 'fired', firings: [firing] }
   })
+}
+
+type Ids = readonly string[]
+
+/** Settles the first of these failed firings, and has the others wait. Returns null if the first was retried before. */
+export async function retryFirings(db: Queryable, ids: Ids, fate: FiringFate): Promise<FiringRecord | null> {
+  const revive = sql`
+    update schedule_firings set state = 'waiting', reason = null, message = null
+    where id = any(${`{${ids.join(',')}}`}::uuid[]) and state = 'failed' returning id`
+  const first = (await rowsOf<{ id: string }>(db, revive)).find(({ id }) => id === ids[0])
+  return first === undefined ? null : settleFiring(db, first.id, fate)
 }
