@@ -246,6 +246,7 @@ test('migrate, backup, restore, scheduler and worker too', async () => {
   holds('backup', (await runCommand(['backup', copy, '--json'], distributed.env)).stdout)
   await distributed.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
   holds('restore', (await runCommand(['restore', copy, '--json'], distributed.env)).stdout)
+  holds('pause-schedules', (await runCommand(['pause-schedules', '--json'], distributed.env)).stdout)
   holds('revoke-tokens', (await runCommand(['revoke-tokens', '--yes', '--json'], distributed.env)).stdout)
   const stores = ['from', 'to'].map((name) => join(distributed.scratchDir, name))
   await mkdir(join(stores[0]!, 'runs'), { recursive: true })

@@ -1,11 +1,14 @@
 import { messageOf } from '@celeriac/core'
+import { storedScheduleSpecSchema, timetableOf } from '@celeriac/dag'
 import {
   lockDataDir,
   migrationStatus,
+  pauseAllSchedules,
   readDatabaseContents,
   revokeAllTokens,
   withScratchDatabase,
   type DatabaseContents,
+  type PreviousDueTime,
 } from '@celeriac/store'
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -25,8 +28,15 @@ export interface DatabaseCopy {
   tryLoad(from: string): Promise<DatabaseContents>
   /** Revokes all API tokens and logins, and returns their number. */
   revokeTokens(): Promise<number>
+  /** Disables the schedules that have due times, and returns their names. */
+  pauseSchedules(): Promise<string[]>
   /** The name and version of the program that dumps. */
   describeClient?(): Promise<string>
+}
+
+const previousDueTime: PreviousDueTime = ({ spec, anchorAt }, instant) => {
+  const { data } = storedScheduleSpecSchema.safeParse(spec)
+  return data === undefined ? null : timetableOf(data, anchorAt).previous(instant)
 }
 
 export const postgresCopy = (url: string): DatabaseCopy => ({
@@ -50,6 +60,7 @@ export const postgresCopy = (url: string): DatabaseCopy => ({
       )
     }),
   revokeTokens: () => revokeAllTokens({ url }),
+  pauseSchedules: () => pauseAllSchedules({ url }, previousDueTime),
   describeClient: () => clientVersion('pg_dump'),
 })
 
@@ -65,6 +76,7 @@ export const embeddedCopy = (folder: string): DatabaseCopy => ({
       await rename(draft, folder)
     }),
   revokeTokens: () => revokeAllTokens({ dataDir: folder }),
+  pauseSchedules: () => pauseAllSchedules({ dataDir: folder }, previousDueTime),
   tryLoad: async (from) => {
     // Opening a database writes to it, and the backup must stay as it is.
     const scratch = await mkdtemp(join(tmpdir(), 'celeriac-verify-'))

@@ -23,7 +23,11 @@ export const revokedTokensSchema = z.object({
   revoked_tokens: z.number().int().describe('Number of API tokens and logins that were revoked.'),
 })
 
-export const restoreSchema = backupSchema.extend(revokedTokensSchema.partial().shape)
+export const pausedSchedulesSchema = z.object({ paused_schedules: z.array(z.string()) })
+
+export const restoreSchema = backupSchema
+  .extend(revokedTokensSchema.partial().shape)
+  .extend(pausedSchedulesSchema.shape)
 
 const sizeSchema = z.object({ files: z.number().int(), bytes: z.number().int() })
 

@@ -11,7 +11,10 @@ import { Terminal } from '../../../../test/support/terminal.ts'
 let root: string
 let backup: string
 
-/** The backup has an API token and a login. */
+const dayMs = 86_400_000
+const midnight = Math.floor(Date.now() / dayMs) * dayMs
+
+/** The backup has an API token, a login, and schedules that were last looked at three days ago. */
 beforeAll(async () => {
   needs('pg_dump')
   root = await mkdtemp(join(tmpdir(), 'celeriac-revoke-'))
@@ -32,6 +35,25 @@ beforeAll(async () => {
         lifetimeMs: 3_600_000,
       })
     }
+    const daily = { cron: '0 0 * * *', timezone: 'UTC' }
+    for (const [name, spec, isEnabled] of [
+      ['daily', daily, true],
+      ['held', { ...daily, after: [{ dag: 'source' }] }, true],
+      ['follower', { after: [{ dag: 'source' }] }, true],
+      ['off', daily, false],
+    ] as const)
+      await store.createSchedule({
+        name,
+        spec,
+        isEnabled,
+        target: { kind: 'dag', dag: 'load', version: null },
+        catchUp: { kind: 'all', limit: 100 },
+        overlap: 'allow',
+        overlapLimitMs: 1_000,
+        endAt: null,
+        anchorAt: midnight - 2.5 * dayMs,
+        nextDueAt: 'cron' in spec ? midnight - 2 * dayMs : null,
+      })
     const env = { CELERIAC_DATABASE_URL: database.url, CELERIAC_DATA_DIR: root }
     expect(await inProcessCommand(['backup', backup], env)).toMatchObject({ code: 0 })
   } finally {
@@ -52,6 +74,10 @@ async function emptyInstallation() {
   return {
     env,
     celeriac: (...args: string[]) => inProcessCommand(args, env),
+    readSchedules: async () => {
+      await store.start()
+      return (await store.listSchedules({ limit: 10 })).items
+    },
     read: async () => {
       await store.start()
       const found = [await store.findToken('api'), await store.findToken('session')]
@@ -77,6 +103,17 @@ test('a restore ends all tokens and logins on request', async () => {
   expect(await read()).toEqual(revoked)
 })
 
+test('a restore pauses the schedules with due times, which then owe the time since the backup', async () => {
+  const { celeriac, readSchedules } = await emptyInstallation()
+  expect((await celeriac('restore', backup)).stdout).toContain(
+    'for name in daily held; do celeriac schedules enable',
+  )
+  const [daily, ...others] = await readSchedules()
+  expect(others.filter(({ isEnabled }) => isEnabled)).toMatchObject([{ name: 'follower' }])
+  expect(daily).toMatchObject({ isEnabled: false, tracked: { startAt: midnight - 3 * dayMs } })
+  expect(daily?.tracked?.endAt).toBeGreaterThanOrEqual(midnight)
+})
+
 test('a restore on a terminal asks', async () => {
   const { env, read } = await emptyInstallation()
   const terminal = await Terminal.open(['restore', backup], env, { columns: 200, rows: 24 })
@@ -91,7 +128,9 @@ test('a restore on a terminal asks', async () => {
 test('tokens can be ended later, after a confirmation, but not in an empty database', async () => {
   const { celeriac, read } = await emptyInstallation()
   expect((await celeriac('revoke-tokens', '--yes')).stderr).toContain('holds no installation')
-  await celeriac('restore', backup, '--keep-tokens')
+  await celeriac('restore', backup, '--keep-tokens', '--keep-schedules')
+  const paused = await celeriac('pause-schedules', '--json')
+  expect(JSON.parse(paused.stdout)).toEqual({ paused_schedules: ['daily', 'held'] })
   expect((await celeriac('revoke-tokens')).stderr).toContain('pass --yes')
   expect((await celeriac('revoke-tokens', '--yes')).stdout).toContain('2')
   expect(await read()).toEqual(revoked)

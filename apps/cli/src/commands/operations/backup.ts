@@ -1,5 +1,5 @@
 import { artifactLayout, artifactRootUrl, fileUrlOf } from '@celeriac/artifacts'
-import { messageOf } from '@celeriac/core'
+import { messageOf, shellWord } from '@celeriac/core'
 import { artifactUrlSetting, serviceSettings } from '@celeriac/runtime'
 import { Option } from 'commander'
 import { existsSync } from 'node:fs'
@@ -26,6 +26,10 @@ const settings = {
 const progressEveryMs = 5_000
 const revokeAll = 'revoke all API tokens and logins'
 const revokedText = (count: number): string => `API tokens and logins revoked: ${count}`
+const pausedText = (names: readonly string[]): string =>
+  names.length === 0
+    ? 'no schedule was paused'
+    : `schedules are paused; once the services run, backfill or dismiss what \`celeriac schedules show\` lists, and resume them:\n  for name in ${names.map(shellWord).join(' ')}; do celeriac schedules enable "$name"; done`
 
 export const backupCommands: AddCommands = (program, { io }) => {
   defineCommand(program, 'backup', { group: 'Maintenance', json: 'backup' })
@@ -57,12 +61,20 @@ export const backupCommands: AddCommands = (program, { io }) => {
       new Option('--revoke-tokens', 'revoke all API tokens and logins of the backup').conflicts('keepTokens'),
     )
     .option('--keep-tokens', 'keep them without asking')
+    .option('--keep-schedules', 'leave schedules enabled, so that they run the due times since the backup')
     .action(async (folder: string, flags: Flags) => {
       const backup = await carryOut('restoreBackup', folder, flags, io)
+      const paused = flags['keepSchedules'] === true ? [] : await pauseSchedules(flags)
       const revoked = await offerRevocation(backup, flags, io)
-      printResult(io, flags, { ...backup, ...(revoked !== null && { revoked_tokens: revoked }) }, () => [
+      const result = {
+        ...backup,
+        paused_schedules: paused,
+        ...(revoked !== null && { revoked_tokens: revoked }),
+      }
+      printResult(io, flags, result, () => [
         `restored ${sizeText(backup)}, as of ${backup.created_at}`,
         ...(revoked === null ? [] : [revokedText(revoked)]),
+        pausedText(paused),
         'next: celeriac migrate, then start the services',
       ])
     })
@@ -85,6 +97,15 @@ export const backupCommands: AddCommands = (program, { io }) => {
       }
       const revoked = await database.revokeTokens()
       printResult(io, flags, { revoked_tokens: revoked }, () => revokedText(revoked))
+    })
+
+  defineCommand(program, 'pause-schedules', { group: 'Maintenance', json: 'pausedSchedules' })
+    .description('disable all schedules with due times directly in the database, as after a restore')
+    .examples('celeriac pause-schedules')
+    .settings({ databaseUrl, dataDir })
+    .action(async (flags: Flags) => {
+      const paused = await pauseSchedules(flags)
+      printResult(io, flags, { paused_schedules: paused }, () => pausedText(paused))
     })
 
   const store = defineCommand(program, 'store', { group: 'Maintenance' })
@@ -135,6 +156,15 @@ async function openInstallation(flags: Flags): Promise<Installation> {
   const { databaseUrl, dataDir } = config
   const database = databaseUrl === null ? embeddedCopy(join(dataDir, 'pglite')) : postgresCopy(databaseUrl)
   return { database, artifactUrl: artifactLayout(artifactRootUrl(config)).root }
+}
+
+async function pauseSchedules(flags: Flags): Promise<string[]> {
+  const { database } = await openInstallation(flags)
+  const hint = "next: run celeriac pause-schedules with the scheduler's settings"
+  if (!(await database.holdsData())) throw new CliFault('notFound', 'the database is empty', { hint })
+  return database.pauseSchedules().catch((cause: unknown) => {
+    throw new CliFault('runFailed', `no schedule was paused: ${messageOf(cause)}`, { cause, hint })
+  })
 }
 
 /** Returns the number of revoked tokens, or null if they are kept. */
