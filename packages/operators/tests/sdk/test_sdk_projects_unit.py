@@ -4,6 +4,7 @@ import json
 import runpy
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from zoneinfo import ZoneInfo
 
 import pytest
 import yaml
@@ -186,3 +187,31 @@ def test_working_code_is_accepted(language, text):
 )
 def test_broken_code_is_reported_with_its_line(language, text, found):
     assert check(language, text) == [found]
+
+
+PARIS = ZoneInfo("Europe/Paris")
+LONG_DAY = datetime(2026, 10, 24, 22, tzinfo=UTC), datetime(2026, 10, 25, 23, tzinfo=UTC)
+
+
+def find_date(interval, **settings):
+    calls = []
+    follower = dag(name="follower", **settings)(lambda: send_task("t", [current_run.interval_date]))
+    follower.test(inputs={"t": calls.append}, interval=interval)
+    return calls[0]["args"][0]
+
+
+def test_a_follower_has_the_dates_of_its_first_dag_source(capsys):
+    source = dag(name="source", schedule="@daily", timezone="Europe/Paris")(lambda: wait.duration(0))
+    middle = dag(name="middle", after=[source])(lambda: wait.duration(0))
+    assert find_date(LONG_DAY, after=[{"dataset": 7}, middle, "other"], timezone="UTC") == "2026-10-25"
+    assert find_date(LONG_DAY, after=[source], schedule="0 22 * * *") == "2026-10-24"
+    assert find_date([each.astimezone(PARIS) for each in LONG_DAY], after=["source"]) == "2026-10-25"
+    assert find_date([each.astimezone(ZoneInfo("UTC")) for each in LONG_DAY], after=["source"]) == "2026-10-24"
+    assert capsys.readouterr().err == ""
+    assert find_date(LONG_DAY, after=["source"]) == "2026-10-24"
+    assert "ZoneInfo" in capsys.readouterr().err
+
+
+def test_silence_reaches_the_document():
+    flow = dag(name="quiet", silence=["sources_out_of_step"])(lambda: wait.duration(0))
+    assert yaml.safe_load(flow.to_yaml())["silence"] == ["sources_out_of_step"]

@@ -67,6 +67,7 @@ class DagSettings(TypedDict, total=False):
     frames: Literal["pandas", "plain"]
     notify: Mapping[str, Any]
     callers: list[str] | Mapping[str, list[str]]
+    silence: str | Sequence[str]
     max_active_runs: int
     pool: str
     priority: int
@@ -96,6 +97,9 @@ class Testable(ABC):
         """
         from .testing.walk import Walk
 
+        if interval and isinstance(self, Dag) and (zone := self._find_source_zone()):
+            start, end = (each.astimezone(zone) if getattr(each, "tzinfo", None) else each for each in interval)
+            interval = start, end
         walk = Walk(self.compile(), parameters or {}, inputs or {}, interval, connections or {})
         return walk.run().wait(progress=False, check=check)
 
@@ -162,7 +166,7 @@ class Dag(Displayed, Testable):
     def compile(self) -> Document:
         """Raises DagError with the user's line, and prints a warning for each line that differs in a run."""
         document, differences = self._compile()
-        for each in differences:
+        for each in () if "differs_in_run" in (self._settings.get("silence") or ()) else differences:
             notify(f"warning: {each.place}: {each.message}")
         return document
 
@@ -214,6 +218,15 @@ class Dag(Displayed, Testable):
             source = write_docstring(inspect.getdoc(self.function) or "") + source
         document = Document(source, graph.nodes, code.co_filename, code.co_firstlineno, project=project)
         return document, [*warnings, *differences]
+
+    def _find_source_zone(self) -> datetime.tzinfo | None:
+        """The time zone of the first DAG source, if `after` holds that DAG itself."""
+        from .testing.run_values import read_zone
+
+        events = after if isinstance(after := self._settings.get("after") or [], list | tuple) else [after]
+        if not isinstance(first := next((each for each in events if "dag" in _write_event(each)), None), Dag):
+            return None
+        return read_zone(first._write_settings(None)) or first._find_source_zone()
 
     def _write_settings(self, project: Project | None) -> Json:
         settings: Json = {"name": self.name, "edition": None, **self._settings}

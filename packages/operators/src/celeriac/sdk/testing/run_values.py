@@ -11,6 +11,7 @@ from zoneinfo import ZoneInfo
 
 from ...errors import did_you_mean
 from ...manifests import params
+from ..display import notify
 from ..errors import CeleriacError, Json
 from ..expressions import SHIFT_SECONDS
 from ..inputs.arguments import write_parameters
@@ -76,12 +77,21 @@ class RunValues:
                 self._add(f"{name}.{part}", "string", digits)
 
 
+def read_zone(content: Json) -> ZoneInfo | None:
+    """The time zone of a DAG's own due times. A DAG that starts on events has none, and takes that of its source."""
+    own = schedule if isinstance(schedule := content.get("schedule"), dict) else {"cron": schedule}
+    if not own.get("cron"):
+        return ZoneInfo("UTC") if "every" in own or "solar" in own else None
+    return ZoneInfo(own.get("timezone") or own.get("tz") or content.get("timezone") or "UTC")
+
+
 def _write_times(content: Json, start: dt.datetime, end: dt.datetime) -> Json:
     if not all(getattr(each, "tzinfo", None) for each in (start, end)):
         raise CeleriacError("interval takes two datetimes with a time zone: the previous due time, and this run's")
-    schedule = content.get("schedule")
-    name = (isinstance(schedule, dict) and schedule.get("timezone")) or (schedule and content.get("timezone"))
-    zone = ZoneInfo(name) if name else dt.UTC
+    zone = (read_zone(content) or start.tzinfo) if content.get("schedule") else dt.UTC
+    if content.get("schedule") and zone == dt.UTC and start != end and re.search(r"run\.\w+_date", str(content)):
+        advice = 'give interval in that zone, as in ZoneInfo("Europe/Paris") or ZoneInfo("UTC")'
+        notify(f"warning: the test uses UTC, but a run has the time zone of its first DAG source; {advice}")
     return {
         "due_at": _write_instant(end),
         "due_date": end.astimezone(zone).date().isoformat(),
