@@ -63,6 +63,7 @@ const changedOperatorSchema = z.object({
   id: z.string(),
   change,
   files: z.array(z.object({ path: z.string(), change })),
+  is_moved: z.literal(true).optional().describe('Its code is the same, but on other lines.'),
 })
 export type ChangedOperator = z.output<typeof changedOperatorSchema>
 

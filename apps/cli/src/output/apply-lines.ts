@@ -60,11 +60,12 @@ const listSome = (names: readonly string[]): string =>
 /** Operators with the same change share a line, because one edit of a shared file reaches many. */
 function operatorLines(operators: readonly ChangedOperator[]): string[] {
   const idsByChange = new Map<string, string[]>()
-  for (const { id, change, files } of operators) {
+  for (const { id, change, files, is_moved: isMoved } of operators) {
     const paths = files.map((file) =>
       file.change === 'changed' ? file.path : `${file.path} (${file.change})`,
     )
-    const text = paths.length === 0 ? change : `${change}: ${listSome(paths)}`
+    const edit = paths.length === 0 ? change : `${change}: ${listSome(paths)}`
+    const text = isMoved ? 'only moved to other lines' : edit
     const ids = idsByChange.get(text) ?? []
     ids.push(id)
     idsByChange.set(text, ids)

@@ -35,19 +35,29 @@ export async function listChanges(
     const operators: ChangedOperator[] = []
     for (const [id, change] of compare(before, after)) {
       const [was, now] = [readParams(before[id]), readParams(after[id])]
-      const files = change === 'changed' ? compare(await readFiles(was), await readFiles(now)) : []
+      const [old, own] = change === 'changed' ? [await readFiles(was), await readFiles(now)] : [{}, {}]
+      const files = compare(old, own)
+      const unmoved = { ...mappingIn(after[id]), params: { ...now, bundle: was['bundle'] } }
+      const isPadding = (path: string): boolean =>
+        path === now['file'] && unpad(old[path]) === unpad(own[path])
+      const isMoved = isDeepStrictEqual(before[id], unmoved) && files.every(([path]) => isPadding(path))
       const folder = typeof now['folder'] === 'string' ? now['folder'] : ''
       const shown = (path: string): string => posix.join(folder, path.replaceAll('__parent__/', '../'))
       operators.push({
         id,
         change,
         files: files.map(([path, kind]) => ({ path: shown(path), change: kind })),
+        ...(isMoved && { is_moved: true }),
       })
     }
     changes.set(name, { operators })
   }
   return changes
 }
+
+/** The SDK pads an operator's file with empty lines, so that tracebacks have the user's line numbers. Strings keep theirs. */
+const unpad = (file: unknown): unknown =>
+  typeof file === 'string' ? file.replaceAll(/(("""|''')[^]*?\2)|^\n/gm, '$1') : file
 
 /** A bundle that the server has lost must not stop the apply that replaces it. */
 async function fetchFiles(id: string, client: Client): Promise<BundleFiles> {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import hashlib
 import json
 import os
 import shutil
@@ -331,3 +332,16 @@ def test_isolated_teams_neither_take_nor_quote_the_entries_of_others(workspace: 
     assert read("c", "risk", isolated=True) == {"kind": "miss"}
     assert read("d", "growth", isolated=True) == {"kind": "miss"}
     assert read("e", "risk", isolated=True) == {"kind": "hit", "run": "c"}
+
+
+def test_a_python_operator_that_only_moves_to_other_lines_keeps_its_results(workspace: Workspace) -> None:
+    def run(name: str, padding: str, text: str) -> Result:
+        source = f"{padding}import pandas\n{padding}def run():\n    return pandas.DataFrame({{'a': ['''{text}''']}})\n"
+        content = json.dumps({"files": {"step.py": source}}).encode()
+        bundle = hashlib.sha256(content).hexdigest()
+        (workspace.root / "bundles").mkdir(exist_ok=True)
+        (workspace.root / "bundles" / f"{bundle}.json").write_bytes(content)
+        return Run(workspace, name)("python", {"file": "step.py", "bundle": bundle, "function": "run", "inputs": []})
+
+    results = run("first", "", "a\nb"), run("moved", "\n# note\n", "a\nb"), run("edited", "", "a\n\nb")
+    assert kinds(*results) == ["miss", "hit", "miss"]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ast
+import contextlib
 import dataclasses
 import hashlib
 import json
@@ -10,9 +12,11 @@ from typing import Any
 from ...connections.named_connections import load_named_connections
 from ...context import Context
 from ...environments.placement import prepare_step
+from ...errors import InvalidInput
 from ...manifests import registry
 from ...manifests.ports import PYTHON_STEP
 from ...masking.stored import find_in_file
+from ...steps.source import read_bundle
 from ...storage import references
 from . import code
 from .contents import Contents, digest
@@ -96,6 +100,12 @@ def fields_of(task: dict[str, Any], algorithm: registry.Algorithm, params: dict[
             fields[f"{name}.{port['index']}" if name in fields else name] = inputs.digest_of(given)
     if algorithm.name == PYTHON_STEP and params["requirements"]:
         fields |= {f"requirements.{name}": each for name, each in prepare_step(params["requirements"]).versions.items()}
+    if algorithm.name == PYTHON_STEP and params["bundle"]:
+        # The operator's own file counts by its syntax tree, so that moving it to other lines keeps its results.
+        with contextlib.suppress(InvalidInput, SyntaxError, RecursionError):  # The operator reports these itself.
+            files = read_bundle(task["artifact_root"], params["bundle"])
+            if isinstance(text := files.get(params["file"]), str):
+                fields["params.bundle"] = digest(files | {params["file"]: ast.dump(ast.parse(text))})
     return fields | code.installed()
 
 
