@@ -205,7 +205,8 @@ export const hashOf = (source: string): string => createHash('sha256').update(so
  * again would return that old version and its plan. No valid source holds a NUL, so none has this hash by itself.
  */
 export function contentHashOf(source: string, plan: DagPlan): string {
-  // Release 0.3 ignored `sensitive` in the same way.
+  // Release 0.5 ignored `lock` in the same way, and release 0.3 `sensitive`.
+  if (planFormatOf(plan) === 4) return hashOf(`${source}\0lock`)
   if (plan.operators.some(({ sensitivity }) => sensitivity !== undefined))
     return hashOf(`${source}\0sensitive`)
   return hashOf(planFormatOf(plan) === 1 ? source : `${source}\0plan format 2`)
