@@ -135,6 +135,8 @@ export const warningCodes = {
     report_entry_left_out:
       'An input report lacks an entry that is too large or not plain data. Return it as a table, or convert it.',
     files_discarded: 'Files in the working folder were discarded. Keep them with `ctx.file`.',
+    database_discarded:
+      'A command wrote a database in its temporary folder. Give the database an absolute path.',
     figure_discarded: 'A figure in a report could not be kept. Fix the cause that the message names.',
     file_lost: "An earlier attempt's file is no longer in the artifact store. Record it again.",
     too_many_metrics: 'Metrics beyond the size limit were dropped. Use one name with `step=`, or a table.',
