@@ -1,18 +1,25 @@
 """algo_local_command, with Python as the program."""
 
+import base64
+import contextlib
 import hashlib
+import itertools
 import json
 import os
 import signal
+import sqlite3
 import sys
 from pathlib import Path
 
+import duckdb
 import pytest
 
 from celeriac.connection_check import check_all
 from celeriac.connections import Connection, read_from_environment
+from celeriac.data import command_files
 from celeriac.errors import Cancelled, InvalidParams, OperatorError
 from celeriac.runner.operator_task import execute
+from celeriac.storage import storage
 
 CASES = json.loads((Path(__file__).parents[4] / "test/data/command-connections.json").read_text(encoding="utf-8"))
 SECRET = "hunter2-hunter2"
@@ -153,3 +160,89 @@ print("more than a pipe holds " * 9000, "\\nthe query is cancelled")
     finally:
         signal.signal(signal.SIGUSR1, previous)
     assert "the query is cancelled" in capsys.readouterr().out
+
+
+def with_folder(given, files, workspace):
+    stored = json.dumps({"files": files}).encode()
+    bundle = hashlib.sha256(stored).hexdigest()
+    storage.write_bytes(f"{workspace.uri}/bundles/{bundle}.json", stored)
+    given["params"] |= {"folder": "shop", "bundle": bundle}
+    return given
+
+
+APPEND = """os.makedirs('target', exist_ok=True)
+open('target/done', 'a').write(os.environ['CELERIAC_ATTEMPT'])
+print(open('target/done').read(), flush=True)
+"""
+
+
+@pytest.fixture
+def attempt(task, workspace):
+    """Runs an operator's next attempt, and returns the numbers of the attempts that have written its kept file."""
+    numbers = itertools.count(1)
+
+    def attempt(work_key, end="sys.exit(1)", operator="build"):
+        number = next(numbers)
+        given = with_folder(task(APPEND + end), {"target/done": "from a laptop"}, workspace)
+        given["params"]["keep"] = ["target/done", "never/written"]
+        given |= {"attempt": number, "output_prefix": workspace.prefix(operator, number), "work_key": work_key}
+        try:
+            return execute(given)["values"]["stdout"]
+        except OperatorError as failure:
+            return failure.user_traceback
+
+    return attempt
+
+
+def test_only_a_retry_gets_the_kept_files_and_a_success_deletes_them(attempt):
+    assert [attempt("1.0.9"), attempt("1.1.9")] == ["1", "12"]
+    assert attempt("1.2.9", operator="build.1") == "3"
+    # The worker of the second retry is lost, so it is made again.
+    assert attempt("1.2.9", "os.kill(os.getpid(), 9)") == "124"
+    assert attempt("1.2.9") == "125"
+    # A rerun has another version, and a skip resets the retries alone.
+    assert [attempt("3.1.9"), attempt("3.0.9"), attempt("3.1.9", "")] == ["6", "7", "78"]
+    assert attempt("3.1.9") == "9"
+    assert attempt(None) == "10"
+
+
+@pytest.mark.parametrize(
+    ("end", "said"),
+    [
+        ("os.kill(os.getpid(), 9)", ""),
+        ("open('target/done', 'a').write('x' * 100); sys.exit(1)", "larger than"),
+        ("os.rename('target', '../moved'); os.symlink('../moved', 'target'); sys.exit(1)", "target/done is not a file"),
+        ("os.makedirs('never/written'); sys.exit(1)", "never/written is not a file"),
+    ],
+)
+def test_a_retry_starts_afresh_unless_all_files_were_kept(attempt, end, said, monkeypatch, tmp_path, capsys):
+    monkeypatch.setattr(command_files, "MOST_KEPT_BYTES", 100)
+    monkeypatch.setenv("CELERIAC_SCRATCH_DIR", str(tmp_path))
+    assert [attempt("1.0.9"), attempt("1.1.9"), attempt("1.1.9", end), attempt("1.2.9")] == ["1", "12", "13", "4"]
+    assert said in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("name", "more"), [("../a", {}), ("/a", {}), ("a/../../b", {}), ("a/", {}), ("*.json", {}), ("a", {"cwd": "/"})]
+)
+def test_only_files_of_the_scratch_folder_can_be_kept(task, name, more):
+    given = task("pass", **more)
+    given["params"]["keep"] = [name]
+    with pytest.raises(InvalidParams, match="keep"):
+        execute(given)
+
+
+def test_a_database_that_is_deleted_with_the_folder_gets_a_warning(task, workspace, tmp_path):
+    with contextlib.closing(sqlite3.connect(tmp_path / "sent")) as sent:
+        sent.execute("create table t (a)")
+    duckdb.connect(tmp_path / "made").close()
+    content = {"base64": base64.b64encode((tmp_path / "sent").read_bytes()).decode()}
+    code = f"""import shutil, sqlite3
+sqlite3.connect('read.db').execute('select * from t')
+sqlite3.connect('changed.db', isolation_level=None).execute('insert into t values (1)')
+os.mkdir('out'); shutil.copy({str(tmp_path / "made")!r}, 'out/dev')
+os.symlink({str(tmp_path / "made")!r}, 'linked.duckdb'); os.mkfifo('pipe'); open('empty.duckdb', 'w')"""
+    [warning] = execute(with_folder(task(code), {"read.db": content, "changed.db": content}, workspace))["warnings"]
+    assert warning["code"] == "database_discarded"
+    assert "the database changed.db, out/dev in its temporary folder" in warning["message"]
+    assert "warnings" not in execute(task("pass", cwd=str(tmp_path)))

@@ -15,6 +15,7 @@ from typing import Any
 from ..connections import Connection, find_connection
 from ..connections.commands import build_environment, find_program, run_program
 from ..context import Context
+from ..data.command_files import KeptFiles, find_databases
 from ..data.finished_work import record_finished_work
 from ..data.foreign_values import format_value, offer_values, parse_json
 from ..errors import InvalidParams, OperatorError
@@ -99,8 +100,12 @@ def execute(ctx: Context, connection: Connection, arguments: list[str], output: 
                     "use a connection without cwd, or remove folder"
                 )
             copy_folder(read_bundle(ctx.artifact_root, bundle), Path(cwd))
+        if connection.cwd and ctx.params.get("keep"):
+            raise ctx.invalid("keep", f'connection "{connection.name}" has a cwd, whose files stay anyway; remove keep')
+        kept, sent = KeptFiles(ctx, Path(empty)), find_databases(Path(empty))
+        kept.restore()
         try:
-            return run_program(arguments, cwd, env, output.add, connection.stop_signal, connection.stop_grace_s)
+            code = run_program(arguments, cwd, env, output.add, connection.stop_signal, connection.stop_grace_s)
         except OSError as problem:
             if problem.errno == errno.E2BIG:
                 raise ctx.invalid("args", "are too long for this system; pass the path of a file instead") from None
@@ -110,3 +115,13 @@ def execute(ctx: Context, connection: Connection, arguments: list[str], output: 
                 f'connection "{connection.name}": {arguments[0]} cannot be started ({problem.strerror}); '
                 "a script needs a first line such as #!/bin/sh that names an installed interpreter"
             ) from None
+        if names := ", ".join(repr(name)[1:-1] for name, _ in sorted(find_databases(Path(empty)) - sent)[:5]):
+            advice = "give it an absolute path on a lasting disk, or have the command delete it if it is temporary"
+            said = f"the command wrote the database {names} in its temporary folder, which is now deleted; {advice}"
+            ctx.warn("database_discarded", connection.redact(said))
+        # A program that was stopped may have left its files half written.
+        if code > 0:
+            kept.save()
+        elif code == 0:
+            kept.discard()
+        return code
