@@ -40,7 +40,7 @@ export function withEvents(run: RunView, events: readonly RunEventView[]): RunVi
 function withChange(operator: OperatorTaskView, change: OperatorChangeView): OperatorTaskView {
   const { error } = change
   // A rerun removes these fields, and its change then lacks them.
-  const { wait: _wait, child_run_id: _child, skipped_by: _skippedBy, reuse: _reuse, ...kept } = operator
+  const { wait: _w, waits_for_lock: _l, child_run_id: _c, skipped_by: _s, reuse: _r, ...kept } = operator
   return {
     ...kept,
     ...change,

@@ -35,6 +35,8 @@ export interface EngineDeps {
   readonly workerGroups?: readonly WorkerGroup[]
   /** The pause between two looks for lost messages. The default is 4,000. */
   readonly lossSweepMs?: number
+  /** How long a worker may run an attempt after each renewal of its lock. The default is 30,000. */
+  readonly lockTermMs?: number
   /** Without it, an operator that runs another DAG fails. */
   readonly createChildren?: CreateChildren
   /** Throws if the items and upstream values that were filled into an operator's params do not fit its algorithm. */

@@ -212,7 +212,7 @@ export class Engine {
     await this.#state.dispatcher.pools.stop()
     await this.#batches.stop()
     cancelRequeue()
-    await this.#runs.children.stop()
+    await Promise.all([this.#runs.children.stop(), this.#runs.locks.stop()])
   }
 
   /** Perhaps only this scheduler is cut off, so a peer gets its work. Writes that are still on their way are fenced. */

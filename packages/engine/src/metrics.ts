@@ -35,6 +35,7 @@ const eventNames = Object.keys({
   failed: true,
   revoked: true,
   retry_due: true,
+  lock_granted: true,
   deadline_passed: true,
   lease_expired: true,
   returned: true,

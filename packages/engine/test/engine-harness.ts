@@ -87,6 +87,7 @@ export interface EngineOptions extends Pick<EngineDeps, 'createChildren' | 'putA
   readonly clock?: Clock
   readonly maxLoadedTasks?: number
   readonly lossSweepMs?: number
+  readonly lockTermMs?: number
   readonly workerGroups?: readonly WorkerGroup[]
   /** As if the broker in memory outlived its process: there are peers, and nothing is sent anew at a takeover. */
   readonly isDurable?: boolean

@@ -108,6 +108,7 @@ export function noteOf(operator: OperatorTaskView): string {
   if (operator.error !== null && operator.state !== 'succeeded')
     return oneLine(`${operator.error.code}: ${usePlainNames(operator.error.message)}`)
   if (operator.skipped !== null) return operator.skipped
+  if (operator.waits_for_lock !== undefined) return `for the lock ${operator.waits_for_lock}`
   const waits = waitNote(operator)
   if (waits !== '') return waits
   if (operator.child_run_id !== undefined) return `run ${operator.child_run_id}`

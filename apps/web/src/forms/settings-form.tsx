@@ -154,25 +154,28 @@ function SettingsFields(props: SettingsFormProps) {
           )}
         </FieldFrame>
       )}
-      {(isJob || details['platform'] !== undefined) && (
-        <FieldFrame
-          label={t('settings.platform')}
-          description={t('settings.platformMore')}
-          faults={faults.get('platform')}
-        >
-          {(names) => (
-            <TypedInput<JsonValue>
-              {...names}
-              placeholder={t('form.automatic')}
-              value={details['platform']}
-              show={showValue}
-              fault=""
-              read={(text) => (text.trim() === '' ? undefined : text.trim())}
-              onChange={(value) => onChange('platform', value)}
-            />
-          )}
-        </FieldFrame>
-      )}
+      {(['platform', 'lock'] as const)
+        .filter((key) => key in details || (key === 'lock' ? canReserve && !isJob : isJob))
+        .map((key) => (
+          <FieldFrame
+            key={key}
+            label={t(`settings.${key}`)}
+            description={t(`settings.${key}More`)}
+            faults={faults.get(key)}
+          >
+            {(names) => (
+              <TypedInput<JsonValue>
+                {...names}
+                placeholder={t(key === 'lock' ? 'settings.notSet' : 'form.automatic')}
+                value={details[key]}
+                show={showValue}
+                fault=""
+                read={(text) => (text.trim() === '' ? undefined : text.trim())}
+                onChange={(value) => onChange(key, value)}
+              />
+            )}
+          </FieldFrame>
+        ))}
       {((taskName === null && !needsNoWorker(flow)) || schedulingKeys.some((key) => key in details)) && (
         <SchedulingFields
           given={(key) => details[key] ?? undefined}

@@ -51,6 +51,7 @@ export type ItemCountsView = z.output<typeof itemCountsSchema>
 export const operatorFlowFields = {
   kind: operatorKindSchema.exactOptional(),
   wait: operatorWaitSchema.exactOptional().describe('Present once it has begun to wait, and until a rerun.'),
+  waits_for_lock: z.string().exactOptional().describe('The name of its `lock`, while it waits for that.'),
   items: itemCountsSchema.exactOptional().describe('Present for a `for_each`.'),
   item: z
     .object({ of: z.string(), index: z.number().int(), value: z.unknown() })

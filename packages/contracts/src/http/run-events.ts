@@ -39,6 +39,7 @@ export const operatorChangeSchema = named(
       skipped: true,
       reuse: true,
       wait: true,
+      waits_for_lock: true,
       items: true,
       child_run_id: true,
       skipped_by: true,

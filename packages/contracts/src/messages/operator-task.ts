@@ -4,7 +4,7 @@ import { compileOnce, jsonObject, parseWith } from './json-body.ts'
 import { operatorTaskName } from './names.ts'
 import { optionalResourcesSchema, resourcesJson, resourcesOfJson, runOwnerSchema } from './placement.ts'
 import type { TaskMessage } from './task-message.ts'
-import { dryOperatorTaskVersion, requireKnownVersion, versionHeader, writtenVersion } from './versions.ts'
+import { operatorTaskVersion, requireKnownVersion, versionHeader } from './versions.ts'
 import { valueFormSchema } from '../value-form.ts'
 
 const artifactRef = z.looseObject({ uri: z.string(), type: z.string() })
@@ -47,6 +47,7 @@ const kwargsSchema = z.object({
   sensitive_inputs: z.array(z.string()).optional(),
   platform: z.string().min(1).optional(),
   is_dry_run: z.boolean().optional(),
+  lock: z.string().optional(),
   work_key: z.string().min(1).optional(),
   work: runStamp
     .extend({
@@ -92,6 +93,7 @@ export function operatorTaskMessage(
     ...(attempt.work && { work: attempt.work }),
     ...(attempt.stage && { stage: attempt.stage }),
     ...(attempt.isDryRun && { is_dry_run: true }),
+    ...(attempt.lock !== undefined && { lock: attempt.lock }),
   }
   return {
     id: attempt.attemptId,
@@ -107,13 +109,13 @@ export function operatorTaskMessage(
     expires: null,
     origin: sender.origin,
     isLeasable: true,
-    version: attempt.isDryRun ? dryOperatorTaskVersion : writtenVersion('operatorTask'),
+    version: operatorTaskVersion(kwargs),
   }
 }
 
 /** Throws BROKER_MESSAGE_MALFORMED; `isUnknownVersion` tells whether newer code may understand it. */
 export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
-  if (message.version !== dryOperatorTaskVersion || message.kwargs['is_dry_run'] !== true)
+  if (message.version !== operatorTaskVersion(message.kwargs))
     requireKnownVersion('operatorTask', { headers: { [versionHeader]: message.version ?? null } })
   const kwargs = parseWith(compileOnce(kwargsSchema), message.kwargs, 'kwargs')
   return {
@@ -145,6 +147,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
     ...(kwargs.work && { work: kwargs.work }),
     ...(kwargs.is_dry_run === true && { isDryRun: true }),
+    ...(kwargs.lock !== undefined && { lock: kwargs.lock }),
     ...(kwargs.stage && { stage: kwargs.stage }),
   }
 }

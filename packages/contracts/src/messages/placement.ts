@@ -80,6 +80,8 @@ export const importCheckSchema = z.object({ names: z.array(z.string().max(200)).
 
 /** The control command that keeps a worker off the shared queues of operators for `for_ms`. Zero ends that. */
 export const setAsideCommand = 'celeriac_set_aside'
+/** The control command that lets a worker run the attempt `attempt_id`, which holds a lock, for another `for_ms`. */
+export const renewLockCommand = 'celeriac_renew_lock'
 /** Names the workers that should leave a retry in the shared queue to others. */
 export const avoidHeader = 'x-celeriac-avoid'
 

@@ -170,7 +170,7 @@ function attemptEvent(meta: ResultMeta): ResultEvent {
       return { status: 'RETURNED', worker }
     case 'REVOKED': {
       const { failure } = failureOf(meta.result, null)
-      return { status: 'REVOKED', reason: failure.message }
+      return { status: 'REVOKED', reason: failure.message, worker: worker ?? undefined }
     }
   }
 }

@@ -54,7 +54,7 @@ export type ResultEvent =
     }
   /** The attempt goes on: Celery retries under the same id, and a plain task may have states of its own. */
   | { readonly status: 'RETRY' | 'OTHER' }
-  | { readonly status: 'REVOKED'; readonly reason: string }
+  | { readonly status: 'REVOKED'; readonly reason: string; readonly worker?: string | undefined }
   /** A worker of ours stops and gives back what it holds by its lease alone. */
   | { readonly status: 'RETURNED'; readonly worker: string | null }
 

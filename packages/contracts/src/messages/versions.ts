@@ -6,7 +6,7 @@
  * Celery's own messages (plain tasks, their results, remote control) have no version of ours. Heartbeats carry one, but
  * are never refused for it: they are said again every second, and a fleet that is not heard would be taken for dead.
  */
-import { AppError, isAppError, type JsonValue, type MessageProperties } from '@celeriac/core'
+import { AppError, isAppError, type JsonObject, type JsonValue, type MessageProperties } from '@celeriac/core'
 
 /**
  * Header with the version; absent means 1, so that 1 is not written: headers are the dearest part of a small message. A
@@ -26,6 +26,10 @@ export const messageVersions: Readonly<Record<VersionedMessage, number>> = {
 
 /** Only an attempt of a dry run has this version, because an earlier worker could not tell its code that the run is dry. */
 export const dryOperatorTaskVersion = 2
+
+/** An attempt with a lock has version 3, because an earlier worker would not stop it when the lock is lost. */
+export const operatorTaskVersion = ({ lock, is_dry_run: isDry }: JsonObject): number | undefined =>
+  lock !== undefined ? 3 : isDry === true ? dryOperatorTaskVersion : writtenVersion('operatorTask')
 
 /** Why such a message is parked; `celeriac parked` and the metrics say it as well. */
 export const unknownVersionReason = 'unknown_version'

@@ -66,6 +66,8 @@ export interface OperatorAttempt {
    * `algo_local_write_sql` gets it too, and reads its parts: the run's version, the retries used, the creation time.
    */
   readonly workKey?: string
+  /** The lock that it holds. Its worker runs it only while a scheduler renews that. */
+  readonly lock?: string
   /** Names the receipts of an operator that writes. */
   readonly work?: AttemptWork
   /** The Spark Connect session that Python is to use. A worker adds it; it is in no message. */

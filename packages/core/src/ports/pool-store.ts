@@ -3,6 +3,10 @@ import type { Pool } from '../dispatch/pool.ts'
 /** The settings to change. A pool that is new has its defaults for the others. */
 export type PoolChange = Pick<Pool, 'name'> & Partial<Pool>
 
+export type LockClaim = { attemptId: string; runId: string; ordinal: number; attempt: number }
+export type LockChange = { name: string; added: LockClaim[]; released: string[]; keepMs: number }
+export type LockHolder = { attemptId: string; state: string; worker: string | null }
+
 /** The definitions of scheduling pools. What runs in them is derived from the runs and is never stored. */
 export interface PoolStore {
   listPools(): Promise<readonly Pool[]>
@@ -10,4 +14,6 @@ export interface PoolStore {
   savePools(changes: readonly PoolChange[], teamOfNew?: string): Promise<readonly Pool[]>
   /** Returns false if the pool was not defined. */
   deletePool(name: string): Promise<boolean>
+  /** Changes the line of a lock and returns its holder. `advance_lock` in the store's rules has the details. */
+  advanceLock(change: LockChange): Promise<LockHolder | null>
 }

@@ -20,6 +20,7 @@ import type { EngineEvent, Effect, Fact, FailedEvent, StartedEvent, SucceededEve
 import { collectItems } from '../values/item-values.ts'
 import { countItems, withItems } from '../runs/items.ts'
 import type { DagPlan } from '../plans/plan.ts'
+import { lockOf } from './locks.ts'
 import { onRerunRequested, onSkipRequested } from './rerun.ts'
 import type { FanOut, OperatorTask, Run, RunHead } from '../runs/run.ts'
 import { RunDraft } from './run-draft.ts'
@@ -29,7 +30,7 @@ import { staleness, type IgnoredWhy } from './staleness.ts'
 import { onCancelDeadline, onCancelRequested, onFinallyDeadline, onRunTimedOut } from './stop-run.ts'
 import { countStates } from '../plans/trigger-rules.ts'
 import { countedFor, countUpstream } from '../plans/upstream.ts'
-import { beginAttempt, onNotYet, onWaitEvent } from './waiting.ts'
+import { beginAttempt, onLockGranted, onNotYet, onWaitEvent } from './waiting.ts'
 import { wakeOfTask } from './wake.ts'
 import { onLeaseExpired, onReturned, replaceUndelivered, retryCrowdedOut } from './worker-loss.ts'
 import { markUnlisted } from '../values/unlisted-values.ts'
@@ -138,6 +139,7 @@ function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext
   const task = draft.task(event.ordinal)
   if (event.type === 'published') return onPublished(draft, task, event.attempt, ctx)
   if (event.type === 'retry_due') return onRetryDue(draft, task, event.attempt)
+  if (event.type === 'lock_granted') return onLockGranted(draft, task, event.attempt)
   if (event.type === 'skip_requested') return onSkipRequested(draft, task, event)
   if (event.type === 'wait_due' || event.type === 'decided' || event.type === 'child_ended')
     return onWaitEvent(draft, task, event)
@@ -145,6 +147,14 @@ function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext
   const why = staleness(task, event.attempt)
   if (why !== null) return why
   if ('isSensitive' in event) draft.markSensitive(task.ordinal)
+  const lock = lockOf(draft.operator(task.ordinal))
+  if (lock !== undefined && task.state === 'running' && task.attemptId !== null) {
+    // Only the first worker to report its start may run it.
+    const isHolder = 'worker' in event && event.worker === task.worker
+    if (event.type === 'started' && !isHolder) return 'duplicate'
+    if (event.type === 'not_yet' || (isHolder && event.type !== 'started' && event.type !== 'lease_expired'))
+      draft.effects.push({ type: 'release_lock', lock, attemptId: task.attemptId })
+  }
   switch (event.type) {
     case 'started':
       return onStarted(draft, task, event, ctx)
@@ -306,6 +316,8 @@ function onMessageLost(draft: RunDraft, task: OperatorTask): null {
   // What was to be stopped has ended with the process that it ran in.
   if (draft.isStopping(task.ordinal)) draft.finish(task, 'cancelled', {})
   else if (task.state === 'ready') draft.effects.push({ type: 'dispatch', ordinal: task.ordinal })
+  // The worker of an attempt with a lock may still run it, so no other must get the same attempt.
+  else if (task.state === 'running' && lockOf(draft.operator(task.ordinal))) draft.makeReady(task)
   else draft.resend(task)
   return null
 }

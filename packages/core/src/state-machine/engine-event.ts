@@ -2,6 +2,8 @@ import type { Instant } from '../encoding/json.ts'
 import type { DatasetTrail, TaskFailure, TaskProgress, TaskResult } from '../runs/run.ts'
 import type { OperatorTaskState } from './states.ts'
 
+type OfAttempt = { readonly ordinal: number; readonly attempt: number }
+
 /** What can happen to a run. Events about an attempt carry its number; another number than the current is stale. */
 export type EngineEvent =
   | { readonly type: 'run_created' }
@@ -40,7 +42,8 @@ export type EngineEvent =
     }
   | SucceededEvent
   | FailedEvent
-  | { readonly type: 'revoked'; readonly ordinal: number; readonly attempt: number; readonly reason: string }
+  | (OfAttempt & { readonly type: 'revoked'; readonly reason: string; readonly worker?: string | undefined })
+  | (OfAttempt & { readonly type: 'lock_granted' })
   | { readonly type: 'retry_due'; readonly ordinal: number; readonly attempt: number }
   /** The attempt's time limit and grace passed without a result. */
   | { readonly type: 'deadline_passed'; readonly ordinal: number; readonly attempt: number }
@@ -152,6 +155,8 @@ export type Effect =
   | { readonly type: 'dispatch'; readonly ordinal: number }
   /** Tell workers to drop or stop these attempts. */
   | { readonly type: 'revoke'; readonly attemptIds: readonly string[] }
+  /** The worker that ran the attempt has reported its end, so the next one need not wait for it to stop. */
+  | { readonly type: 'release_lock'; readonly lock: string; readonly attemptId: string }
   /** Create the child run of the task's current attempt, unless it exists. */
   | { readonly type: 'start_child'; readonly ordinal: number }
   /** `isForced` also ends the `finally` operators of the child. */

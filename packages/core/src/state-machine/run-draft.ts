@@ -1,5 +1,6 @@
 import type { AdvanceContext } from './advance-context.ts'
 import type { Effect, EndedAttempt, Fact } from './engine-event.ts'
+import { lockOf } from './locks.ts'
 import { keepGoodItems } from '../values/item-values.ts'
 import { noItems, recountItem, withItems } from '../runs/items.ts'
 import type { Instant } from '../encoding/json.ts'
@@ -149,18 +150,22 @@ export class RunDraft {
   }
 
   move(task: OperatorTask, change: Partial<OperatorTask> & { readonly state: OperatorTaskState }): void {
-    if (!canTaskMove(task.state, change.state)) this.illegal ??= { from: task.state, to: change.state }
+    // An operator that waited for its next poll may go on to wait for its lock.
+    const isNextWait = task.state === 'waiting' && change.state === 'waiting' && change.startedAt === null
+    if (!canTaskMove(task.state, change.state) && !isNextWait)
+      this.illegal ??= { from: task.state, to: change.state }
     this.put({ ...task, ...change })
   }
 
-  /** A new attempt, to be dispatched. */
+  /** A new attempt, to be dispatched once it has its lock, if it needs one. */
   makeReady(task: OperatorTask): void {
+    const state = lockOf(this.operator(task.ordinal)) === undefined ? 'ready' : 'waiting'
     const mayBeResumed =
       this.head.parent !== undefined && this.operator(task.ordinal).algoName === 'algo_local_http'
     // mutation point: retry-keeps-number (task)
     this.move(task, {
       ...(mayBeResumed && { callVersion: task.callVersion ?? this.head.version }),
-      state: 'ready',
+      state,
       attempt: task.attempt + 1,
       attemptId: this.ctx.newAttemptId(),
       readyAt: this.ctx.now,
@@ -173,7 +178,7 @@ export class RunDraft {
       result: null,
       progress: null,
     })
-    this.effects.push({ type: 'dispatch', ordinal: task.ordinal })
+    if (state === 'ready') this.effects.push({ type: 'dispatch', ordinal: task.ordinal })
   }
 
   /** The same attempt once more. */

@@ -3,6 +3,7 @@ import { AppError, isAppError } from '../errors/app-error.ts'
 import { cancelChild, endAtTimeout, needsNewChild, onChildEnded } from './child-calls.ts'
 import { skipEffects } from './dry-run.ts'
 import type { EngineEvent, NotYetEvent } from './engine-event.ts'
+import { awaitedLock } from './locks.ts'
 import type { Instant } from '../encoding/json.ts'
 import type { PlanOperator, PlanWait } from '../plans/plan.ts'
 import { withRunValues } from '../values/resolved-operator.ts'
@@ -91,6 +92,17 @@ export function onNotYet(draft: RunDraft, task: OperatorTask, { afterMs, note }:
       isLeased: false,
       progress: null,
     })
+  return null
+}
+
+export function onLockGranted(draft: RunDraft, task: OperatorTask, attempt: number): IgnoredWhy | null {
+  if (task.attempt !== attempt) return 'stale_attempt'
+  if (awaitedLock(draft.operator(task.ordinal), task) === undefined) return 'duplicate'
+  const { now } = draft.ctx
+  // The timeout of an operator that polls must not include this wait either.
+  const wait = task.wait && { ...task.wait, since: task.wait.since + now - (task.readyAt ?? now) }
+  draft.move(task, { state: 'ready', readyAt: now, ...(wait && { wait }) })
+  draft.effects.push({ type: 'dispatch', ordinal: task.ordinal })
   return null
 }
 

@@ -1,4 +1,5 @@
 import type { EngineEvent } from './engine-event.ts'
+import { awaitedLock } from './locks.ts'
 import type { Instant } from '../encoding/json.ts'
 import type { DagPlan, PlanOperator } from '../plans/plan.ts'
 import type { OperatorTask, Run, RunHead, TaskWait } from '../runs/run.ts'
@@ -25,7 +26,7 @@ export function wakeOfTask(run: Pick<Run, 'plan'>, task: OperatorTask): Wake | n
     return { at: task.retryAt, event: { type: 'retry_due', ordinal, attempt } }
   const operator = run.plan.operators[ordinal]
   // The time limit of a `for_each` applies to each of its items.
-  if (operator?.forEach !== undefined) return null
+  if (operator?.forEach !== undefined || awaitedLock(operator, task) !== undefined) return null
   // A child run that is being stopped has deadlines of its own.
   if (task.wait?.stop !== undefined) return null
   if (task.state === 'waiting' && task.wait !== undefined && operator !== undefined) {

@@ -35,6 +35,7 @@ export function compilePlan(
         forEach: { ...operator.forEach, tablePorts: distinct(readPorts[ordinal] ?? []) },
       }),
       ...(operator.allowsFailure && { allowFailure: true }),
+      ...(operator.lock !== null && { lock: operator.lock }),
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
       ...(operator.resources && { resources: operator.resources }),

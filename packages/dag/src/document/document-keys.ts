@@ -91,6 +91,7 @@ export const operatorKeys: KnownKeys = {
     'args',
     'kwargs',
     'queue',
+    'lock',
     'pool',
     'priority',
   ],

@@ -218,7 +218,7 @@ function toEngineEvent(place: AttemptPlace, event: ResultEvent): EngineEvent | n
       return { type: 'failed', ordinal, attempt, failure, retryable, worker, startedAt }
     }
     case 'REVOKED':
-      return { type: 'revoked', ordinal, attempt, reason: event.reason }
+      return { type: 'revoked', ordinal, attempt, reason: event.reason, worker: event.worker }
     case 'RETURNED':
       return { type: 'returned', ordinal, attempt, worker: event.worker }
     case 'RETRY':

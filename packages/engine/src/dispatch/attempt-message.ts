@@ -94,6 +94,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
   const viewPorts = deps.viewPorts?.(run, operator)
   const itemLists = findItemLists(run.plan, operator)
   const paramsForm = partOf(operator.form, 'params')
+  const keepsFiles = operator.algoName === 'algo_local_command' && 'keep' in operator.params
   const stage = stageOf(run.plan, operator)
   const sensitiveInputs = listSensitiveInputs(run, ordinal)
   const message = operatorTaskMessage(
@@ -128,9 +129,10 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       ...(sensitiveInputs.length > 0 && { sensitiveInputs }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       ...(stage && { stage }),
+      ...(operator.lock !== undefined && { lock: operator.lock }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       // The creation time tells the run from one with the same id that a restore forgot. Each poll is new work.
-      ...(operator.executor === 'dc' || deduplicatingAlgorithms.has(operator.algoName)
+      ...(operator.executor === 'dc' || deduplicatingAlgorithms.has(operator.algoName) || keepsFiles
         ? {
             workKey: `${run.head.version}.${state.retries}.${run.head.createdAt}${poll}`,
             work: attemptWork(run, ordinal),

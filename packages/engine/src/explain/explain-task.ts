@@ -1,4 +1,5 @@
 import {
+  awaitedLock,
   executedOperator,
   isFinally,
   isInFlightTaskState,
@@ -186,6 +187,13 @@ function adviseTaskWorker(queue: string, { isBrokerInMemory }: Facts): string {
     : `task operators use the engine's RabbitMQ; ${start}`
 }
 
+function explainLock({ operator, task }: Subject): Told | null {
+  const lock = awaitedLock(operator, task)
+  if (lock === undefined) return null
+  const next = 'the operators before it in line end; a holder that was lost keeps the lock for a minute'
+  return { reasons: [reason('waits_for_lock', `it is waiting for the lock ${lock}`, { lock })], next }
+}
+
 function explainRetryWait({ operator, task, facts }: Subject): Told {
   const { retries, retryAt, error, attempt } = task
   const due = retryAt ?? facts.now
@@ -245,5 +253,5 @@ const byState: Readonly<
   queued: explainQueued,
   running: explainRunning,
   retry_wait: explainRetryWait,
-  waiting: explainWaiting,
+  waiting: (subject) => explainLock(subject) ?? explainWaiting(subject),
 }

@@ -80,6 +80,7 @@ export const reasonCodes = {
   waits_for_time: 'It waits for a time.',
   waits_for_poll: 'Its last poll answered "not yet"; the next one is due at a set time.',
   waits_for_approval: 'It waits for somebody to approve or reject it.',
+  waits_for_lock: 'It waits for its `lock`, which other operators hold or asked for earlier.',
   waits_for_child: 'It waits for the run that it started.',
   wait_limit: 'Its `timeout` ends the wait at a set time.',
   wait_over: 'Its wait has ended.',

@@ -11,6 +11,7 @@ import type { RunEffect } from '../batch/batch-draft.ts'
 import { Children } from '../children/children.ts'
 import type { EngineState } from '../engine-state.ts'
 import { LeaseWatch } from '../leases/lease-watch.ts'
+import { Locks } from '../leases/locks.ts'
 import { LossWatch } from '../lost/loss-watch.ts'
 import { Backpressure } from './backpressure.ts'
 import { recoveryEvents, wakesOfRun } from './recovery.ts'
@@ -29,6 +30,7 @@ interface LoadOptions {
 /** Brings runs into memory and drops them from it, and keeps their timers and leases while they are there. */
 export class Runs {
   readonly leases: LeaseWatch
+  readonly locks: Locks
   readonly losses: LossWatch
   readonly backpressure: Backpressure
   readonly children: Children
@@ -41,6 +43,7 @@ export class Runs {
     this.#wakes = new WakeTimer(clock, ({ runId, event }) => inbox.send(runId, event))
     this.backpressure = new Backpressure(state)
     this.children = new Children(state)
+    this.locks = new Locks(state)
     this.losses = new LossWatch(state, (attemptId) => !this.leases.isLost(attemptId))
     this.leases = new LeaseWatch({
       ...state,
@@ -94,6 +97,7 @@ export class Runs {
       // mutation point: no-wakes-at-takeover
       this.#wakes.add(runId, wakesOfRun(cached.run))
       this.leases.loaded(cached)
+      this.locks.follow(cached.run)
       this.#state.dispatcher.placement.health.loaded(cached.run)
       for (const event of events) inbox.send(runId, event)
       return cached
@@ -122,6 +126,9 @@ export class Runs {
   /** Sets the timers that stored changes ask for, and drops the runs that have ended or wait for admission again. */
   committed(changed: readonly ChangedRun[], effects: readonly RunEffect[]): void {
     this.children.committed(effects, changed)
+    for (const run of changed) this.locks.follow(run)
+    for (const { effect } of effects)
+      if (effect.type === 'release_lock') this.locks.lineOf(effect.lock).released.push(effect.attemptId)
     for (const run of changed)
       for (const task of run.tasks) this.#wakes.add(run.head.id, [wakeOfTask(run, task)])
     for (const { head } of changed) {

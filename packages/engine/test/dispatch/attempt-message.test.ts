@@ -37,3 +37,15 @@ test('an operator is interrupted at its timeout, and killed five seconds later',
   const attempt = operatorAttemptOf(decodeTaskMessage(attemptMessage(run, 0, deps)))
   expect(attempt).toMatchObject({ softTimeLimitS: 30, timeLimitS: 35 })
 })
+
+test('an attempt with a lock has a version that earlier workers park, and one that keeps files has a work key', () => {
+  const command = { algoName: 'algo_local_command', params: { keep: ['a'] }, lock: 'dbt' }
+  const message = decodeTaskMessage(
+    attemptMessage(new RunHarness([{ id: 'a', with: command }]).start().run, 0, deps),
+  )
+  expect(message.version).toBe(3)
+  expect(operatorAttemptOf(message)).toMatchObject({
+    lock: 'dbt',
+    workKey: expect.stringMatching(/^\d+\.0\./),
+  })
+})

@@ -18,6 +18,13 @@ const reading = (key) => ({
 const codesOf = (harness, id = 'fit') => codes(explain(harness, id))
 
 export function flowCases(): void {
+  test('a wait for a lock names it, and has no time limit', () => {
+    const harness = new RunHarness([{ id: 'fit', timeoutMs: 5_000, with: { lock: 'dbt' } }]).start()
+    expect(explain(harness, 'fit').reasons).toMatchObject([
+      { code: 'waits_for_lock', details: { lock: 'dbt' } },
+    ])
+  })
+
   test('a wait for a time says when it ends, and how long it took', () => {
     const harness = underWay(one({ with: pause }))
     expect(explain(harness, 'fit').summary).toContain('ends at 1970-01-01T00:01:01.000Z, in 60 s')

@@ -1,5 +1,6 @@
 import {
   operatorTaskName,
+  renewLockCommand,
   setAsideCommand,
   type SlotCounts,
   type WorkerEvent,
@@ -42,7 +43,13 @@ export class OperatorExtension implements WorkerExtension {
   readonly consumers: readonly OperatorWorker[]
   readonly services: readonly Executor[]
   readonly taskNames: readonly string[]
-  readonly commands: Readonly<Record<string, (given: JsonObject) => null>> = {}
+  readonly commands: Readonly<Record<string, (given: JsonObject) => null>> = {
+    [renewLockCommand]: ({ attempt_id: id, for_ms: forMs }) => {
+      if (typeof id === 'string' && typeof forMs === 'number')
+        for (const { held } of this.consumers) held.find(id)?.renewLock(forMs)
+      return null
+    },
+  }
   readonly #node: WorkerNode
   readonly #assignments: AssignmentQueue | undefined
   #pausedFor: string | undefined
@@ -54,7 +61,7 @@ export class OperatorExtension implements WorkerExtension {
     const metrics = registry.register(taskWorkerMetricTable)
     if (options.placement && executors.size > 0) {
       this.#assignments = new AssignmentQueue(node, options.placement)
-      this.commands = { [setAsideCommand]: (given) => this.#setAside(given) }
+      this.commands = { ...this.commands, [setAsideCommand]: (given) => this.#setAside(given) }
     }
     this.#node = node
     this.consumers = [...executors].map(

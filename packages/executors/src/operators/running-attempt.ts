@@ -1,5 +1,6 @@
 import { encodeProgress, encodeReturned, encodeStarted, operatorTaskName } from '@celeriac/contracts/messages'
 import {
+  lockTermMs,
   messageOf,
   traceFields,
   type AttemptListener,
@@ -71,6 +72,7 @@ function blameStore(outcome: AttemptOutcome): AttemptOutcome {
  *   to the lease of this worker. If the worker dies before the confirm, the broker delivers again. If it dies after it,
  *   the engine knows of the lease and misses its renewal.
  * - A placed attempt is handed over before it begins, because no broker would deliver its assignment again.
+ * - So is an attempt with a lock. It begins with the first renewal of the lock, and is handed back when they cease.
  * - STARTED and PROGRESS are sent only for attempts that outlast `startedDelayMs`. The result carries the moment of the
  *   start, so for a short attempt each would be a message and a database write that nobody can see in time.
  */
@@ -96,6 +98,8 @@ export class RunningAttempt extends ReceivedTask {
   #progressToldAt = Number.NEGATIVE_INFINITY
   #cancelStarted?: () => void
   #cancelProgress: (() => void) | null = null
+  #cancelLockTerm?: () => void
+  #endLockWait?: () => void
 
   constructor(delivery: Delivery, { attempt, answer, isLeasable }: AttemptCall, deps: AttemptDeps) {
     super(attempt.attemptId, delivery, deps.worker)
@@ -129,6 +133,12 @@ export class RunningAttempt extends ReceivedTask {
     await this.#tellReturned()
   }
 
+  renewLock(forMs: number): void {
+    if (this.#cancelLockTerm === undefined || !this.#isExecuting) return
+    this.#limitLock(forMs)
+    this.#endLockWait?.()
+  }
+
   terminate(): void {
     this.#cancel('revoked')
   }
@@ -145,11 +155,12 @@ export class RunningAttempt extends ReceivedTask {
     const { clock, logs, publisher } = this.#deps
     const beganAt = clock.now()
     const cancelHandOver = this.#scheduleHandOver(beganAt, owner)
-    const ended = await (this.#isPlaced ? this.#executeLeased(owner) : this.#execute())
+    const ended = await (this.#isPlaced || this.attempt.lock ? this.#executeLeased(owner) : this.#execute())
     this.#isExecuting = false
     this.#cancelStarted?.()
     this.#cancelProgress?.()
     cancelHandOver?.()
+    this.#cancelLockTerm?.()
     owner.onExecuted(this, clock.now() - (this.startedAt ?? beganAt))
     const endedAt = clock.now()
     await logs.close(this.attempt, pollNoteOf(ended))
@@ -182,12 +193,26 @@ export class RunningAttempt extends ReceivedTask {
 
   #cancel(reason: string): void {
     this.#cancelReason = reason
+    this.#endLockWait?.()
     const { executor } = this.#deps
     if (this.#isHandedBack && executor.handBack !== undefined) executor.handBack(this.id, reason)
     else executor.cancel(this.id, reason)
   }
 
+  #limitLock(forMs: number): void {
+    const { clock, logs } = this.#deps
+    this.#cancelLockTerm?.()
+    this.#cancelLockTerm = clock.after(forMs, () => {
+      if (this.#cancelReason !== null) return
+      const text = `no scheduler has renewed the lock ${this.attempt.lock}, so the attempt is stopped and will run again`
+      if (this.startedAt !== null) logs.append(this.attempt, [{ at: clock.now(), stream: 'system', text }])
+      this.handBack(false)
+    })
+  }
+
   async #executeLeased(owner: AttemptOwner): Promise<AttemptOutcome> {
+    const locked = this.attempt.lock ? new Promise<void>((end) => (this.#endLockWait = end)) : null
+    if (locked !== null) this.#limitLock(lockTermMs)
     // mutation point: assignment-not-leased
     if (!(await this.#lease())) this.handBack(this.#isAborted)
     else {
@@ -196,6 +221,7 @@ export class RunningAttempt extends ReceivedTask {
       owner.onLeased()
       this.acknowledge('ack')
     }
+    if (locked !== null && this.#cancelReason === null) await locked
     return this.#execute()
   }
 
@@ -284,7 +310,7 @@ export class RunningAttempt extends ReceivedTask {
   #scheduleHandOver(now: Instant, owner: AttemptOwner): (() => void) | null {
     const { handOverAfterMs, clock } = this.#deps
     const { answer, deliveredAt } = this
-    if (!this.#isLeasable || this.#isPlaced || answer === null) return null
+    if (!this.#isLeasable || this.#isPlaced || this.attempt.lock || answer === null) return null
     // A clock that jumped meanwhile must not put it off.
     const ageMs = Math.max(0, now - deliveredAt)
     return clock.after(Math.max(0, handOverAfterMs - ageMs), () => {

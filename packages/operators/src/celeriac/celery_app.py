@@ -19,7 +19,7 @@ from kombu import Exchange, Queue
 from .connections.known_secrets import create_process_masker
 from .connections.named_connections import list_connection_names
 from .context import Reporter
-from .errors import NotYet, describe
+from .errors import InvalidParams, NotYet, describe
 from .logs.capture import capture_output
 from .masking.attempts import mask_failure, mask_result
 from .runner.operator_task import execute
@@ -66,6 +66,8 @@ app.conf.update(
 def run_operator(self: Any, **task: Any) -> dict[str, Any]:
     """Runs one operator task; progress becomes the state PROGRESS."""
 
+    if "lock" in task:
+        raise InvalidParams("a stock Celery worker cannot hold a lock; run this operator on `celeriac worker`")
     masker = create_process_masker(_list_connections(task)).including(task.get("sensitive_inputs") or ())
 
     def report(current: float, total: float, message: str) -> None:

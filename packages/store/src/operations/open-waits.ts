@@ -48,7 +48,7 @@ const waits: Statement = {
             and s.ordinal = o.ordinal
         ) then 'approval'
         else 'run' end as kind
-      from operator_tasks o where o.run_id = r.id and o.state = 'waiting' group by 2
+      from operator_tasks o where o.run_id = r.id and o.state = 'waiting' and o.wait is not null group by 2
     ) t
     where r.state in ('running', 'cancelling')
     group by t.kind`,

@@ -1,5 +1,5 @@
 import { eq, getTableColumns, sql } from 'drizzle-orm'
-import { poolDefaults, builtInPoolNames, type Pool } from '@celeriac/core'
+import { poolDefaults, builtInPoolNames, type LockHolder, type Pool } from '@celeriac/core'
 import type { Operation } from '../database.ts'
 import { pools } from '../schema/index.ts'
 
@@ -41,4 +41,11 @@ export const savePools: Operation<'savePools'> = (database, changes, team) => {
 export const deletePool: Operation<'deletePool'> = async (database, name) => {
   const deleted = await database.query((db) => db.delete(pools).where(eq(pools.name, name)).returning())
   return deleted.length > 0
+}
+
+const advance = { name: 'advance_lock', text: 'select advance_lock($1, $2::json, $3::text[], $4) as holder' }
+
+export const advanceLock: Operation<'advanceLock'> = async (database, { name, added, released, keepMs }) => {
+  const values = [name, JSON.stringify(added), released, keepMs]
+  return (await database.call<{ holder: LockHolder | null }>(advance, values))[0]?.holder ?? null
 }

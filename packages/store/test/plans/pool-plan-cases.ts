@@ -6,5 +6,11 @@ const scans = { pools: 'admins define a few pools, and each scheduler reads all 
 export const poolCases = {
   listPools: [{ what: 'all pools', run: (store: Store) => store.listPools(), scans }],
   savePools: [{ what: 'a pool', run: (store: Store) => store.savePools([{ name: 'night' }]) }],
+  advanceLock: [
+    {
+      what: 'a lock',
+      run: (store: Store) => store.advanceLock({ name: 'dbt', added: [], released: ['a'], keepMs: 1 }),
+    },
+  ],
   deletePool: [{ what: 'a pool', run: (store: Store) => store.deletePool('night'), scans }],
 }

@@ -79,4 +79,5 @@ const placeOf = ({ change, version }: OperatorNews) => ({
   version,
   attempt: change.attempt,
   state: change.state,
+  lock: change.waits_for_lock,
 })

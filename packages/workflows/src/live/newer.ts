@@ -13,6 +13,8 @@ export interface TaskPlace {
   readonly version: number
   readonly attempt: number
   readonly state: OperatorTaskState
+  /** An attempt waits for its lock before it is ready. */
+  readonly lock?: string | undefined
 }
 
 /** How far a state is within its attempt. */
@@ -25,5 +27,5 @@ const stageOf = (state: OperatorTaskState): number => {
 export function isNewer(place: TaskPlace, known: TaskPlace): boolean {
   if (place.version !== known.version) return place.version > known.version
   if (place.attempt !== known.attempt) return place.attempt > known.attempt
-  return stageOf(place.state) >= stageOf(known.state)
+  return known.lock !== undefined || stageOf(place.state) >= stageOf(known.state)
 }

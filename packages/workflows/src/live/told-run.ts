@@ -72,7 +72,7 @@ export class ToldRun {
           ? ''
           : operatorTaskStates.map((each) => items.counts[each]).join()
         : `${progress.current}/${progress.total} ${progress.message} ${progress.job?.url ?? ''}`
-    this.#operators.set(id, { version, attempt, state, detail })
+    this.#operators.set(id, { version, attempt, state, detail, lock: change.waits_for_lock })
     return told === undefined || told.attempt !== attempt || told.state !== state || told.detail !== detail
   }
 }

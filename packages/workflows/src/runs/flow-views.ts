@@ -1,6 +1,7 @@
 /** How waits, items, child runs and values appear in the view of an operator task. */
 import type { OperatorTaskView, OperatorWaitView } from '@celeriac/contracts'
 import {
+  awaitedLock,
   joinParts,
   partOf,
   valuesOf,
@@ -39,6 +40,7 @@ export function taskStateView(operator: PlanOperator, task: OperatorTask, counts
   // A task that failed as it began to wait had an unfit value, and started no child.
   const hasChild = operator.wait?.kind === 'run' && !forEach && wait && task.finishedAt !== wait.since
   const skippedBy = task.result?.skippedBy
+  const lock = awaitedLock(operator, task)
   return {
     state: task.state,
     attempt: task.attempt,
@@ -49,6 +51,7 @@ export function taskStateView(operator: PlanOperator, task: OperatorTask, counts
     finished_at: isoOrNull(task.finishedAt),
     retry_at: isoOrNull(task.retryAt),
     ...(wait && { wait: waitView(operator, task, wait) }),
+    ...(lock !== undefined && { waits_for_lock: lock }),
     ...(forEach && { items: { total: wait?.items ?? null, counts, max_active: forEach.maxActive } }),
     ...(hasChild && attemptId !== null && { child_run_id: attemptId }),
     ...(skippedBy !== undefined && { skipped_by: skippedBy }),

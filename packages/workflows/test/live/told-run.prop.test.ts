@@ -181,3 +181,16 @@ test('without losses no comparison is needed', () => {
     }),
   )
 })
+
+test('a watcher is told that an operator waits for its lock, and then that it runs', () => {
+  const record = recordOf(headOf('running', 1), [taskOf(0)])
+  const [told, operator] = [new ToldRun(record), { ...record.plan.operators[0]!, lock: 'dbt' }]
+  const news = (['waiting', 'running'] as const).flatMap((state) => {
+    const change = operatorChangeOf(operator, { ...record.tasks[0]!, state, attempt: 2, startedAt: null })
+    return told.take({ run: null, operators: [{ change, version: record.head.version }] })
+  })
+  expect(news.map(({ data }) => [data.state, data.waits_for_lock])).toEqual([
+    ['waiting', 'dbt'],
+    ['running', undefined],
+  ])
+})

@@ -46,6 +46,7 @@ const settings: ReadonlySet<string> = new Set<OperatorSetting>([
   'materialize',
   'sensitive',
   'silence',
+  'lock',
   'pool',
   'priority',
   'executor',

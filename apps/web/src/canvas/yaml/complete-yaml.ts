@@ -33,6 +33,7 @@ const detailKeys = [
   'materialize',
   'sensitive',
   'silence',
+  'lock',
   'pool',
   'priority',
   'resources',

@@ -36,6 +36,7 @@ export type OperatorSetting =
   | 'materialize'
   | 'sensitive'
   | 'silence'
+  | 'lock'
   | 'pool'
   | 'priority'
   | 'executor'

@@ -17,6 +17,7 @@ interface OperatorWaitProps {
 export function OperatorWait({ run, operator }: OperatorWaitProps) {
   const { t } = useTranslation('runs')
   const { id, state, attempt, wait, child_run_id: child } = operator
+  if (operator.waits_for_lock !== undefined) return <p>{t('wait.lock', { lock: operator.waits_for_lock })}</p>
   if (wait === undefined || wait.kind === 'items') return null
   // Between two waits, a polled operator is queued or running.
   const isOpen = !isFinalOperator(state)
@@ -69,6 +70,7 @@ export function StatusLine({ operator }: { readonly operator: OperatorTaskView }
       </span>
     )
   if (skipped !== null) return skipped
+  if (operator.waits_for_lock !== undefined) return t('wait.lock', { lock: operator.waits_for_lock })
   if (items?.total != null) return t('items.progress', { done: countFinal(items.counts), total: items.total })
   if (state === 'waiting' && wait !== undefined)
     return wait.until === null ? (

@@ -12,6 +12,7 @@ import type { CheckedOperator, OperatorKind } from './operator.ts'
 import { readOperatorForm } from './operator-form.ts'
 import {
   readKind,
+  readLock,
   readMaterialize,
   readOutcomeSettings,
   readSensitivity,
@@ -130,6 +131,7 @@ function checkOperator(
     materializes: readMaterialize(kind, site),
     sensitivity: readSensitivity(site),
     silence: readSilence(site),
+    lock: readLock(executor, site),
     algoName: work.algoName ?? '',
     executor,
     params: work.params ?? {},
@@ -183,6 +185,7 @@ const unreadOperator = {
   materializes: false,
   silence: [],
   sensitivity: null,
+  lock: null,
   algoName: '',
   executor: '',
   platform: null,

@@ -1,5 +1,6 @@
 /** Which kind an operator is, and which settings that kind can use. */
 import { isVerdict, verdicts, type JsonValue, type PlanWait } from '@celeriac/core'
+import { poolNamePattern, poolNameRule } from '../../names/pool-choice.ts'
 import { show } from '../../values/show-value.ts'
 import { yaml11Value } from '../../values/yaml11-values.ts'
 import { present } from '../yaml/yaml-tree.ts'
@@ -113,6 +114,20 @@ export function readSensitivity({ details, path, problems }: OperatorSite): Chec
     problems.add({ code: 'ignored_key', message, path: [...path, 'sensitive'] })
   }
   return 'all'
+}
+
+/** Any other executor runs work that may outlive its worker, or on workers that cannot stop it when the lock is lost. */
+export function readLock(executor: string, site: OperatorSite): string | null {
+  const name = present(site.details, 'lock')?.value ?? null
+  if (name === null || executor === '') return null
+  const isName = typeof name === 'string' && poolNamePattern.test(name)
+  if (isName && executor === 'local') return name
+  const fault = isName
+    ? 'needs an operator that runs on a local worker, such as a command; to limit this one, use a pool'
+    : `must be a name of ${poolNameRule}; got ${show(name)}`
+  if (typeof name !== 'string') reportSetting('lock', fault, site)
+  else site.problems.add({ code: 'invalid_value', message: `lock ${fault}`, path: [...site.path, 'lock'] })
+  return null
 }
 
 /** Reads one code of a verdict, or a list of them. Anything else is only a warning, as for `materialize`. */

@@ -38,6 +38,7 @@ export interface CheckedOperator {
   readonly allowsFailure: boolean
   readonly materializes: boolean
   readonly silence: readonly string[]
+  readonly lock: string | null
   readonly sensitivity: Sensitivity | null
   /** As it was written. The manifest has the canonical name. */
   readonly algoName: string

@@ -41,6 +41,7 @@ class Settings(TypedDict, total=False):
     materialize: bool
     sensitive: bool | Literal["inputs"]
     silence: str | list[str]
+    lock: str
     pool: str
     priority: int
     resources: Mapping[str, Any]
