@@ -16,4 +16,6 @@ export interface PoolStore {
   deletePool(name: string): Promise<boolean>
   /** Changes the line of a lock and returns its holder. `advance_lock` in the store's rules has the details. */
   advanceLock(change: LockChange): Promise<LockHolder | null>
+  /** The run that holds each lock, by name. Runs of a private team are left out, unless `runId` is of that team. */
+  findLockHolders(names: readonly string[], runId: string): Promise<ReadonlyMap<string, string>>
 }

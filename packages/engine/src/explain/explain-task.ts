@@ -187,11 +187,13 @@ function adviseTaskWorker(queue: string, { isBrokerInMemory }: Facts): string {
     : `task operators use the engine's RabbitMQ; ${start}`
 }
 
-function explainLock({ operator, task }: Subject): Told | null {
+function explainLock({ operator, task, facts }: Subject): Told | null {
   const lock = awaitedLock(operator, task)
   if (lock === undefined) return null
   const next = 'the operators before it in line end; a holder that was lost keeps the lock for a minute'
-  return { reasons: [reason('waits_for_lock', `it is waiting for the lock ${lock}`, { lock })], next }
+  const holder = facts.lockHolders?.get(lock) ?? null
+  const message = `it is waiting for the lock ${lock}${holder === null ? '' : `, which the run ${holder} holds`}`
+  return { reasons: [reason('waits_for_lock', message, { lock, holder_run_id: holder })], next }
 }
 
 function explainRetryWait({ operator, task, facts }: Subject): Told {

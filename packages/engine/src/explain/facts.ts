@@ -48,6 +48,7 @@ export interface Facts {
   readonly run: RunRecord
   /** Earlier attempts. */
   readonly attempts: readonly AttemptRecord[]
+  readonly lockHolders?: ReadonlyMap<string, string>
   /** Null once the run has been taken up. */
   readonly admission: AdmissionFacts | null
   readonly maxActiveRuns: number | null

@@ -1,6 +1,7 @@
 import { type Topology, queueOfOperator } from '@celeriac/broker'
 import {
   AppError,
+  awaitedLock,
   executedOperator,
   type Broker,
   type Clock,
@@ -30,7 +31,7 @@ export interface ExplainView extends Pick<Facts, 'isMissing' | 'isWorkerAlive' |
 }
 
 export interface GatherDeps {
-  readonly store: Pick<Store, 'findRun' | 'listAttempts' | 'findAdmission'>
+  readonly store: Pick<Store, 'findRun' | 'listAttempts' | 'findAdmission' | 'findLockHolders'>
   readonly broker: Pick<Broker, 'state' | 'depths'> & { readonly isDurable?: boolean }
   readonly topology: Topology
   readonly clock: Clock
@@ -61,6 +62,9 @@ export async function gatherFacts(
   )
   if (run === null) return null
   const queueOf = (operator: PlanOperator): string => queueOfOperator(operator, topology)
+  const locks = new Set(
+    run.tasks.flatMap((task) => awaitedLock(run.plan.operators[task.ordinal], task) ?? []),
+  )
   const [admission, depths] = await Promise.all([
     run.state === 'queued' && !run.isAdmitted
       ? failIfLocked(store.findAdmission({ runId, maxActiveRuns: view.maxActiveRuns }), deps)
@@ -71,6 +75,7 @@ export async function gatherFacts(
     now: clock.now(),
     run,
     attempts,
+    ...(locks.size > 0 && { lockHolders: await store.findLockHolders([...locks], runId) }),
     admission,
     maxActiveRuns: view.maxActiveRuns,
     partition: view.partitionOf(run.head),

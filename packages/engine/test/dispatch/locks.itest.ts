@@ -97,12 +97,18 @@ test('an operator that waits for a lock leaves the slot to others, and the lock 
   )
   const claims = async () => (await harness.sql('select from lock_claims')).length
   const runs: string[] = []
-  while (runs.length < 3) {
-    runs.push(await harness.submit(locked({ timeoutMs: 60_000 })))
+  await harness.store.createTeam('finance')
+  for (const team of ['finance', undefined, 'finance']) {
+    runs.push(await harness.submit(locked({ timeoutMs: 60_000 }), { team }))
     await expect.poll(claims).toBe(runs.length)
   }
   await harness.waitFor(await harness.submit(planOf({ other: [] }, () => ({ lock: 'other' }))), 'succeeded')
   expect(await taskOf(runs[1]!)).toMatchObject({ state: 'waiting', startedAt: null })
+
+  const holderFor = async (runId: string) => (await harness.store.findLockHolders(['dbt'], runId)).get('dbt')
+  expect(await holderFor(runs[1]!)).toBe(runs[0])
+  await harness.store.setTeamPrivate('finance', true)
+  expect([await holderFor(runs[1]!), await holderFor(runs[2]!)]).toEqual([undefined, runs[0]])
 
   finish()
   const { tasks } = await harness.waitFor(runs[2]!, 'succeeded')

@@ -49,3 +49,19 @@ export const advanceLock: Operation<'advanceLock'> = async (database, { name, ad
   const values = [name, JSON.stringify(added), released, keepMs]
   return (await database.call<{ holder: LockHolder | null }>(advance, values))[0]?.holder ?? null
 }
+
+const holders = {
+  name: 'find_lock_holders',
+  text: `
+    select n.name, c.run_id as id
+    from unnest($1::text[]) n(name),
+      lateral (select run_id from lock_claims where name = n.name order by place limit 1) c,
+      lateral (select team from dags where id = (select dag_id from runs where id = c.run_id) offset 0) d
+    where not (select is_private from teams where name = d.team)
+      or d.team = (select team from dags where id = (select dag_id from runs where id = $2))`,
+}
+
+export const findLockHolders: Operation<'findLockHolders'> = async (database, names, runId) => {
+  const rows = await database.call<{ name: string; id: string }>(holders, [names, runId])
+  return new Map(rows.map(({ name, id }) => [name, id]))
+}

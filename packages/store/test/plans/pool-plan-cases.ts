@@ -12,5 +12,13 @@ export const poolCases = {
       run: (store: Store) => store.advanceLock({ name: 'dbt', added: [], released: ['a'], keepMs: 1 }),
     },
   ],
+  findLockHolders: [
+    {
+      what: 'a lock',
+      run: (store: Store) => store.findLockHolders(['dbt'], crypto.randomUUID()),
+      scans: { teams: 'there are few teams', lock_claims: 'it is empty here, and has an index' },
+      sorts: 'the empty table of claims',
+    },
+  ],
   deletePool: [{ what: 'a pool', run: (store: Store) => store.deletePool('night'), scans }],
 }
