@@ -118,7 +118,8 @@ BEGIN
 		INTO v_pins, v_writes FROM list_written_datasets(NEW.id) w;
 	END IF;
 	-- The repair reads the data sets of the latest change, so a read that has no other writer keeps track of that.
-	-- A source may have several schedules, whose regular runs overlap. Each starts a follower on events by itself.
+	-- The regular runs of a source's several schedules overlap, and each starts a follower on events by itself. A run ends
+	-- for the first time with version 3.
 	UPDATE source_reads r SET outdated_at = coalesce(r.outdated_at, now()), changed_by = NEW.id
 	WHERE r.span && v_span AND r.source = ANY (v_writes) AND (r.outdated_at IS NULL OR r.span <@ v_span)
 		AND r.run_id NOT IN (SELECT a.id FROM unnest(list_ancestry(NEW)) a)

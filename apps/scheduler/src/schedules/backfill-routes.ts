@@ -95,6 +95,10 @@ export const backfillRoutes: readonly Route<BackfillDeps>[] = [
     answers: { 200: { description: 'The outcome, or planned outcome, for each run', schema: repairSchema } },
     errors: ['NOT_FOUND_SCHEDULE'],
     takesWork: true,
+    examples: {
+      RepairBody: { schedule: 'report', dry_run: true },
+      Repair: { dry_run: true, items: [], has_more: false },
+    },
     handle: ({ body, caller }, deps) => ok(repair({ ...body, submittedBy: nameOf(caller) }, deps)),
   }),
 ]

@@ -108,9 +108,8 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'>, Omit<Run
   readonly backfillId?: string | undefined
   /** The schedule whose interval the run covers, if that schedule does not start it. */
   readonly scheduleName?: string | undefined
-  /** A backfill run is not admitted until this run, or another one for its due time, has succeeded. */
+  /** A backfill run is not admitted until each of these runs, or another one for its due time, has succeeded. */
   readonly previousRunId?: string | undefined
-  /** Runs of its sources, for each of which it waits in the same way. It then reads the data sets that they wrote. */
   readonly awaitedRunIds?: readonly string[] | undefined
   readonly replacement?: Replacement | undefined
   readonly datasets: Readonly<Record<string, JsonValue>>

@@ -60,6 +60,17 @@ class PeriodMethods:
                 notify(f"warning: run {item['run_id']} was refused: {item['error']['message']}")
         return view
 
+    def repair(self, schedule: str | None = None, *, dry_run: bool = False) -> Json:
+        """Repeats the outdated runs, or those of the chain through `schedule`, and returns the outcome of each in `items`.
+
+        Only the plan, with `dry_run=True`, has the `effects` that show whether a DAG would append its rows again.
+        """
+        view = self._transport.send("POST", route("repairs"), omit_none({"schedule": schedule, "dry_run": dry_run}))
+        for item in view["items"]:
+            if "refusal" in item:
+                notify(f"warning: run {item['run_id']} is not repeated: {item['refusal']}")
+        return view
+
 
 def _write_bound(bound: datetime.date | str) -> str:
     if isinstance(bound, datetime.datetime) and bound.tzinfo is None:
