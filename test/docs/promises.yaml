@@ -1136,6 +1136,9 @@ elsewhere:
     tests:
       - test/schedules/ledger.e2e.ts > each row is loaded once, or attention names its interval (seed %i)
       - apps/scheduler/test/schedules/coverage.itest.ts > is left to the schedule by a backfill, and a firing that waits keeps its own
+  - says: [A correction is listed for every follower that has missed it]
+    tests:
+      - test/schedules/followers.e2e.ts > a correction %s is listed wherever it has not arrived, and one repair ends that
   - says: [An apply changes all of a project or nothing]
     tests:
       - test/e2e/projects/apply-atomicity.journey.ts > concurrent applies in opposite orders take turns

@@ -37,7 +37,7 @@ export class FollowerSite extends Installation {
       expect(await store.listScheduleNews({ limit: 1, unseenLimit: 1 })).toEqual([])
       expect(await store.listWaitingFirings({ limit: 1 })).toEqual([])
       const states = (await store.listRuns({ limit: 200 })).items.map(({ id, state }) => `${id} ${state}`)
-      expect(states.filter((each) => !/succeeded|failed/.test(each))).toEqual([])
+      expect(states.filter((each) => !/succeeded|failed|cancelled/.test(each))).toEqual([])
       return states.join()
     }
     await until(async () => expect(await look()).toBe(await look()), { timeoutMs: 120_000 })

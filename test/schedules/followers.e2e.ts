@@ -1,7 +1,9 @@
 import { failed } from '@celeriac/testkit'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { runCli } from '../../apps/cli/test/cli-harness.ts'
 import { documentOf } from '../../apps/scheduler/test/starts/installation.ts'
+import { createUsers } from '../../apps/scheduler/test/starts/team-users.ts'
+import { checkCorrections, defer, type Step } from './correction-ledger.ts'
 import { checkFollowers } from './follower-ledger.ts'
 import { FollowerSite } from './follower-site.ts'
 
@@ -15,6 +17,29 @@ test.for<[string, number, string[]]>([
   ['sources with other times', 1, ['failure of one source']],
 ])('a follower of %s reports each row once, or attention names it', ([, seed, mishaps]) =>
   checkFollowers(site, seed, mishaps),
+)
+
+// followers.slow.ts draws the steps.
+test.for<[string, number, Step[]]>([
+  [
+    'during a follower’s run',
+    1,
+    [
+      { level: 1, route: 'rerun', turn: 'slow' },
+      { level: 0, route: 'partial backfill' },
+    ],
+  ],
+  [
+    'that is passed on by hand',
+    3,
+    [
+      { level: 0, route: 'rerun', turn: 'fails late' },
+      { level: 1, route: 'backfill' },
+      { level: 2, route: 'partial rerun' },
+    ],
+  ],
+])('a correction %s is listed wherever it has not arrived, and one repair ends that', ([, seed, steps]) =>
+  checkCorrections(site, seed, steps),
 )
 
 const publish = (name: string, schedule: object, top = {}, operator = {}) =>
@@ -92,6 +117,95 @@ test('a held due time misses its deadline, is explained, can be released, and is
   await celeriac('backfill covered --from 2023-05-01T01:00:00Z --to 2023-05-01T01:00:00Z --reprocess all')
   await site.settle()
   expect(await site.listItems('covered')).toEqual([])
+})
+
+test('a backfill waits for its sources, a run by hand warns, and a repair names its risks', async () => {
+  await reach('2023-06-10T12:00:00Z')
+  const inParis = (cron: string) => ({ cron, timezone: 'Europe/Paris', start_paused: true })
+  const append = { connection: 'shop', table: 'totals', mode: 'append' }
+  onTestFinished(await site.startWorker('with-shop', [], { shop: 'postgresql' }))
+  await publish('halves', inParis('0 */12 * * *'))
+  await publish(
+    'totals',
+    { ...inParis('@daily'), after: [{ dag: 'halves' }] },
+    { notify: { on_doubt: 'on-call' } },
+  )
+  await publish('export', { after: [{ dag: 'totals' }] }, {}, { algo_name: 'write_sql', params: append })
+  const day = '2023-06-01T22:00:00Z'
+  expect(await celeriac('dags run totals --due 2023-05-20')).toContain(
+    'the source halves has not covered all of 2023-05-18T22:00:00.000Z to 2023-05-19T22:00:00.000Z',
+  )
+  await site.settle()
+
+  // A follower on events has the days of its source, and is not started a second time by the run that it waits for.
+  const gate = defer<void>()
+  site.scripts.set('halves', () => gate.promise.then(() => failed(false)))
+  await celeriac(`backfill halves --from 2023-06-01T10:00:00Z --to ${day}`)
+  for (const dag of ['totals', 'export'])
+    expect(await celeriac(`backfill ${dag} --from 2023-06-02 --to 2023-06-02`)).toContain('1 will start once')
+  gate.resolve()
+  await expect.poll(() => celeriac('attention')).toContain('a backfill of totals holds 1 due time')
+  const [{ id: held }] = await site.listRuns('totals')
+  expect(await celeriac(`explain ${held}`)).toContain('its source halves has not succeeded for the due time')
+  await expect
+    .poll(async () => (await site.listRuns('halves')).map(({ state }) => state))
+    .toEqual(['failed', 'failed'])
+  site.scripts.delete('halves')
+  await celeriac(`backfill halves --from 2023-06-01T10:00:00Z --to ${day} --reprocess failed`)
+  await site.settle()
+  const [{ id: exported }] = await site.listRuns('export')
+  expect((await site.store.findRunHead(exported))?.context?.interval_date).toBe('2023-06-01')
+  expect([...(await site.listItems('totals')), ...(await site.listItems('export'))]).toEqual([])
+
+  // The record of what a run has read outlives the run, and the changes of one backfill share a notification.
+  await site.sql('delete from runs where id = any($1)', [[held, exported]])
+  await celeriac(`backfill halves --from 2023-06-01T10:00:00Z --to ${day} --reprocess all`)
+  await site.settle()
+  for (const _ of [1, 2]) await site.store.notifyOutdatedReads()
+  expect((await site.store.listNotifications({ limit: 100, runId: held })).items).toMatchObject([
+    { event: 'doubt', run: { outdatedSchedule: 'totals' } },
+  ])
+  expect(await celeriac('attention')).toContain(`  due ${day}\n  next: celeriac repair export`)
+  expect(await celeriac('repair export')).toMatch(/export appends its rows again[^]*nothing was started/)
+
+  const { addUser } = createUsers(site)
+  await site.call('PUT', 'teams/safe')
+  await site.call('POST', 'teams/safe/moves', { objects: [{ kind: 'dag', name: 'totals' }] })
+  const stranger = await addUser({ default: 'editor' })
+  const refusals = async () => (await stranger('POST', 'repairs', {})).items.map(({ refusal }) => refusal)
+  expect(await refusals()).toEqual([expect.stringContaining('safe'), 'a source has to be repaired first'])
+  await site.call('PUT', 'teams/safe', { private: true })
+  expect(await refusals()).toEqual(['a source has to be repaired first'])
+  await expect(stranger('POST', 'repairs', { schedule: 'totals' })).rejects.toThrow('private')
+  await site.call('POST', 'teams/default/moves', { objects: [{ kind: 'dag', name: 'totals' }] })
+
+  // A repair that fails is listed again, and its followers wait for the next one.
+  site.scripts.set('totals', () => failed(false))
+  expect(await celeriac('repair export --yes')).toContain('2 submitted')
+  await expect.poll(() => celeriac('attention')).toContain('next: celeriac repair totals')
+  site.scripts.delete('totals')
+  expect(await celeriac('repair')).toContain('1 submitted')
+  await site.settle()
+  expect((await site.listRuns('export')).map(({ state }) => state)).toEqual(['succeeded'])
+  expect(await celeriac('repair')).toContain('no run is outdated')
+})
+
+test('regular runs outdate nothing, although the intervals of the sources overlap', async () => {
+  await reach('2023-02-01T00:05:00Z')
+  const daily = (hour: number) => ({ cron: `0 ${hour} * * *`, end_at: '2023-02-03T00:00:00Z' })
+  await publish('at-two', daily(2))
+  await publish('at-three', daily(3))
+  await site.call('POST', 'schedules', {
+    name: 'at-eight',
+    target: { dag: 'at-two' },
+    when: { cron: '0 8 * * *' },
+    end_at: daily(8).end_at,
+  })
+  await publish('shifted', { after: [{ dag: 'at-three' }, { dag: 'at-two' }] })
+  await publish('single', { after: [{ dag: 'at-two' }] })
+  for (const time of ['01T03', '01T08', '02T03']) await reach(`2023-02-${time}:05:00Z`)
+  expect(await site.listRuns('single')).toHaveLength(3)
+  expect((await site.call('POST', 'repairs', { dry_run: true })).items).toEqual([])
 })
 
 test('a run by hand stands in for a daily source only without an edition, and with a warning', async () => {

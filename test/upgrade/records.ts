@@ -24,7 +24,12 @@ export async function leaveRecords(old: ApiClient): Promise<Check> {
     const rows = Array.from({ length }, (_, n) => `${n},${n * 2}\n`).join('')
     await old.json('POST', '/api/v1/datasets?id=90&name=kept&replace=true', `a,b\n${rows}`, 'text/csv')
   }
-  const checks = [await leaveScheduledRuns(old), await leaveHeldFiring(old), await leaveLoggedModel(old)]
+  const checks = [
+    await leaveScheduledRuns(old),
+    await leaveHeldFiring(old),
+    await leaveStaleRun(old),
+    await leaveLoggedModel(old),
+  ]
   await post(old, 'worker-pauses', { kind: 'label', name: 'rack=7', reason: 'repairs' })
   await old.json('PUT', '/api/v1/teams/sealed', '{"private":true}')
   const readAll = async (api: ApiClient) => ({
@@ -42,6 +47,30 @@ export async function leaveRecords(old: ApiClient): Promise<Check> {
     expect(await readAll(now)).toMatchObject(written)
     await now.json('DELETE', '/api/v1/teams/sealed')
     for (const check of checks) await check(now)
+  }
+}
+
+/** Leaves two years of a follower, the first of which the old release lists as out of date. */
+async function leaveStaleRun(old: ApiClient): Promise<Check> {
+  const yearly = { cron: '0 0 1 1 *' }
+  await postDocument(old, 'dags', { ...documentOf('source', { read }), schedule: yearly })
+  const schedule = { ...yearly, after: [{ dag: 'kept-source' }] }
+  await postDocument(old, 'dags', { ...documentOf('report', { read }), schedule })
+  const backfill = async (api: ApiClient, dag: string, from: string, to = from) => {
+    const { items } = await post(api, `dags/kept-${dag}/backfill`, { from, to, reprocess: 'all' })
+    for (const { run_id: id } of items) await finish(api, { id })
+  }
+  const countStale = async (api: ApiClient) =>
+    (await get(api, 'attention')).items.find(({ kind }) => kind === 'stale_runs')?.count
+  for (const dag of ['source', 'report']) await backfill(old, dag, '2023-01-01', '2024-01-01')
+  await backfill(old, 'source', '2023-01-01')
+  expect(await countStale(old)).toBe(1)
+  return async (now) => {
+    expect(await countStale(now)).toBe(1)
+    await backfill(now, 'source', '2024-01-01')
+    expect(await countStale(now)).toBe(2)
+    for (const { new_run_id: id } of (await post(now, 'repairs')).items) await finish(now, { id })
+    expect(await countStale(now)).toBeUndefined()
   }
 }
 

@@ -79,6 +79,7 @@ export const listCases = (
   ...(['disable', 'enable', 'show', 'trigger', 'dismiss'] as const).map(
     (verb) => [`schedules ${verb}`, () => ['schedules', verb, 'hourly']] as const,
   ),
+  ['repair', () => ['repair', '--plan']],
   ['backfill', () => ['backfill', 'prints', '--from', '2024-01-01', '--to', '2024-01-01', '--plan']],
   ['schedules firings', () => ['schedules', 'firings', 'hourly']],
   ['schedules remove', () => ['schedules', 'remove', 'hourly']],

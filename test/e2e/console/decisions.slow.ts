@@ -143,3 +143,27 @@ test('a file that lacks a column replaces a data set only after the readers were
     'rating disappears; DAGs that read the data set: caller, scores; schedules that read it: caller, scores',
   )
 })
+
+test('the button of an outdated run shows the chain, and repairs it', async () => {
+  const dagOf = (schedule) =>
+    `schedule: ${schedule}\ndag:\n  operator_details:\n    pause: { wait: { for: 0s } }\n`
+  await registerDag(platform.api, 'loads', dagOf(`'0 0 1 1 *'`))
+  await registerDag(platform.api, 'sums', dagOf('{ after: [{ dag: loads }] }'))
+  await registerDag(platform.api, 'mails', dagOf('{ after: [{ dag: sums }] }'))
+  for (const dag of ['loads', 'sums', 'mails', 'loads']) {
+    const { items } = await post(`dags/${dag}/backfill`, {
+      from: '2024-01-01',
+      to: '2024-01-01',
+      reprocess: 'all',
+    })
+    await platform.api.waitFor(items[0].run_id, ['succeeded'])
+  }
+  const page = await console.goto('/')
+  await button(page.getByRole('listitem').filter({ hasText: '“mails” has 1 outdated run' }), 'Repair').click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByText('sums').waitFor()
+  await button(dialog, 'Repeat 2 runs').click()
+  await dialog.waitFor({ state: 'detached' })
+  await expect.poll(async () => (await get('runs?dag=mails&state=succeeded')).items, patience).toHaveLength(2)
+  expect(JSON.stringify(await get('attention'))).not.toContain('stale_runs')
+})

@@ -72,6 +72,8 @@ test('answers name no team until a second one exists, and then everything belong
 
 /** The good calls of these create something new, or name nothing. `starts/teams.itest.ts` aims them at owned objects. */
 const open = [
+  // It refuses single runs, which followers.e2e.ts checks.
+  'repairRuns',
   'uploadBundle',
   'planRun',
   'planDagRun',

@@ -30,6 +30,10 @@ export const scheduleRouteCases = (notJson: NonNullable<RouteCase['bad']>): Reco
     }),
     bad: [...notJson, ['no runs', 400, json('{"action":"cancel","runs":[]}')]],
   },
+  repairRuns: {
+    good: () => ({ path: '/api/v1/repairs', status: 200, options: json('{}') }),
+    bad: [...notJson, ['an unknown schedule', 404, json('{"schedule":"nowhere"}')]],
+  },
   createSchedule: {
     good: () => ({
       path: '/api/v1/schedules',

@@ -69,6 +69,30 @@ test('each date of a backfill fires with what its own child wrote', async () => 
   }
 })
 
+test('a repair reads what the correction of its own date wrote, and hands its own write on', async () => {
+  for (const id of [11, 12]) await upload(id, 0)
+  site.scripts.set('raw', writes(11))
+  site.scripts.set('refine', writes(12))
+  await register(chainOf('raws', { raw: step }))
+  await register(
+    chainOf('refines', { call: reads(11), refine: step }, { after: [{ dag: 'raws' }], overlap: 'queue' }),
+  )
+  await register(chainOf('shows', { call: reads(12) }, { after: [{ dataset: 12, backfills: true }] }))
+  for (const [index, year] of ['2023', '2024'].entries()) {
+    await site.call('POST', 'dags/raws/runs', { due_at: `${year}-01-01`, move_aliases: true })
+    await site.waitFor((await firings('shows', index + 1))[index].id, 'succeeded')
+  }
+  const again = { from: '2023-01-01', to: '2023-01-01', reprocess: 'all' }
+  const [{ run_id: corrected }] = (await site.call('POST', 'dags/raws/backfill', again)).items
+  await site.waitFor(corrected, 'succeeded')
+  const { items } = await site.call('POST', 'repairs', { schedule: 'refines' })
+  const [refined, shown] = items.map(({ new_run_id: id }) => id)
+  expect(items).toHaveLength(2)
+  expect(await fileRead(refined, 11)).toBe(fileOf(corrected))
+  expect(await fileRead(shown, 12)).toBe(fileOf(refined))
+  await firings('shows', 2)
+})
+
 test('a write counts with the success of its run, and not for an earlier run that wrote nothing', async () => {
   await upload(2, 0)
   await register(chainOf('ingest', { save: step, check: step }))

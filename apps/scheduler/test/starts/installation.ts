@@ -92,6 +92,11 @@ export class Installation {
     return { server: this.#scheduler.url, token }
   }
 
+  /** Needs `startOnPostgres`. */
+  sql(text: string, params?: unknown[]) {
+    return this.#database!.sql(text, params)
+  }
+
   async restart(): Promise<void> {
     await this.#stopScheduler()
     await this.#startScheduler()

@@ -293,6 +293,18 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
   pruneCoveredIntervals: 'reads the table that it bounds, once an hour',
   dismissMissingIntervals: 'one row by its key',
   recordDrift: 'one row by its key, and the look-up of listeners that the success of a run makes too',
+  listOutdatedReads: [
+    { what: 'while none is', run: (store) => store.listOutdatedReads(limit), sorts: 'the outdated reads' },
+  ],
+  notifyOutdatedReads: 'reads what listOutdatedReads does',
+  listStuckBackfills: [
+    {
+      what: 'while none waits',
+      run: (store) => store.listStuckBackfills(),
+      sorts: 'the runs that wait for sources',
+    },
+  ],
+  deleteOldReads: 'reads one batch from the start of its primary key, once an hour',
   deleteOldEvents: 'reads the events that wait, once an hour',
   listEventSchedules: 'reads all that it gives, when a document with sources or writes is registered',
   findNamedDatasets: 'reads the list of data sets, only for a request that uses a name',
