@@ -206,6 +206,12 @@ test('regular runs outdate nothing, although the intervals of the sources overla
   for (const time of ['01T03', '01T08', '02T03']) await reach(`2023-02-${time}:05:00Z`)
   expect(await site.listRuns('single')).toHaveLength(3)
   expect((await site.call('POST', 'repairs', { dry_run: true })).items).toEqual([])
+
+  // A correction outdates only the run that it was paired with, also under a new name.
+  await celeriac('dags rename shifted moved')
+  await celeriac('backfill at-two --from 2023-02-02 --to 2023-02-02 --reprocess all')
+  await site.settle()
+  expect(await site.listItems('moved')).toMatchObject([{ due_times: ['2023-02-02T03:00:00.000Z'] }])
 })
 
 test('a run by hand stands in for a daily source only without an edition, and with a warning', async () => {

@@ -344,14 +344,29 @@ LANGUAGE plpgsql STABLE
 SET enable_seqscan = off
 AS $$
 BEGIN
-	RETURN EXISTS (SELECT 1 FROM dags d WHERE d.id = p_read.dag_id AND d.archive IS NULL)
-		AND EXISTS (SELECT 1 FROM schedules s WHERE s.name = p_read.schedule_name AND jsonb_typeof(s.spec -> 'after') = 'array')
+	RETURN EXISTS (
+			SELECT 1 FROM dags d, schedules s
+			WHERE d.id = p_read.dag_id AND d.archive IS NULL AND s.name = p_read.schedule_name
+				AND (s.target ->> 'dag' = d.name OR lower(s.target ->> 'dag') = d.id::text) AND jsonb_typeof(s.spec -> 'after') = 'array'
+		)
 		AND (p_read.has_succeeded OR EXISTS (
 			SELECT 1 FROM source_reads r WHERE r.span && p_read.span AND r.dag_id = p_read.dag_id AND r.has_succeeded
 				AND r.context -> 'due_at' = p_read.context -> 'due_at'
 		));
 END
 $$;
+--> statement-breakpoint
+CREATE FUNCTION rename_reads() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	UPDATE source_reads SET schedule_name = NEW.name WHERE schedule_name = OLD.name;
+	RETURN NULL;
+END
+$$;
+--> statement-breakpoint
+CREATE TRIGGER schedule_renamed AFTER UPDATE OF name ON "schedules" FOR EACH ROW
+	WHEN (NEW.name <> OLD.name) EXECUTE FUNCTION rename_reads();
 --> statement-breakpoint
 CREATE FUNCTION notify_outdated_reads() RETURNS void
 LANGUAGE plpgsql

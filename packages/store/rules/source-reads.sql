@@ -203,20 +203,36 @@ BEGIN
 END
 $$;
 
--- Whether a run has succeeded for the time of this read, and its DAG is still in use. Otherwise the time is failed or missing.
+-- Whether a run has succeeded for the time of this read, and its DAG still follows sources. Otherwise the time is failed or missing.
 CREATE FUNCTION has_result(p_read source_reads) RETURNS boolean
 LANGUAGE plpgsql STABLE
 SET enable_seqscan = off
 AS $$
 BEGIN
-	RETURN EXISTS (SELECT 1 FROM dags d WHERE d.id = p_read.dag_id AND d.archive IS NULL)
-		AND EXISTS (SELECT 1 FROM schedules s WHERE s.name = p_read.schedule_name AND jsonb_typeof(s.spec -> 'after') = 'array')
+	RETURN EXISTS (
+			SELECT 1 FROM dags d, schedules s
+			WHERE d.id = p_read.dag_id AND d.archive IS NULL AND s.name = p_read.schedule_name
+				AND (s.target ->> 'dag' = d.name OR lower(s.target ->> 'dag') = d.id::text) AND jsonb_typeof(s.spec -> 'after') = 'array'
+		)
 		AND (p_read.has_succeeded OR EXISTS (
 			SELECT 1 FROM source_reads r WHERE r.span && p_read.span AND r.dag_id = p_read.dag_id AND r.has_succeeded
 				AND r.context -> 'due_at' = p_read.context -> 'due_at'
 		));
 END
 $$;
+
+CREATE FUNCTION rename_reads() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	UPDATE source_reads SET schedule_name = NEW.name WHERE schedule_name = OLD.name;
+	RETURN NULL;
+END
+$$;
+
+-- A schedule is renamed with its DAG.
+CREATE TRIGGER schedule_renamed AFTER UPDATE OF name ON "schedules" FOR EACH ROW
+	WHEN (NEW.name <> OLD.name) EXECUTE FUNCTION rename_reads();
 
 -- Each change notifies a follower's targets for `doubt` once, and so do all the changes of one backfill.
 CREATE FUNCTION notify_outdated_reads() RETURNS void
