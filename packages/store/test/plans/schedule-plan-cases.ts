@@ -293,9 +293,7 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
   pruneCoveredIntervals: 'reads the table that it bounds, once an hour',
   dismissMissingIntervals: 'one row by its key',
   recordDrift: 'one row by its key, and the look-up of listeners that the success of a run makes too',
-  listOutdatedReads: [
-    { what: 'while none is', run: (store) => store.listOutdatedReads(limit), sorts: 'the outdated reads' },
-  ],
+  listOutdatedReads: 'reads the partial index of outdated reads, in a function that has scans switched off',
   notifyOutdatedReads: 'reads what listOutdatedReads does',
   listStuckBackfills: [
     {
