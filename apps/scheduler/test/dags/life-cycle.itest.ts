@@ -6,7 +6,7 @@ import { calls, clientOf, fileOf, follows, takes, yearly } from './project.ts'
 const site = new Installation()
 let client: ReturnType<typeof clientOf>
 beforeAll(async () => {
-  await site.start()
+  await site.startOnPostgres()
   client = clientOf(site)
 })
 afterAll(() => site.stop())

@@ -10,7 +10,7 @@ import { Installation, patience } from './installation.ts'
 const site = new Installation()
 const topology = buildTopology()
 beforeAll(async () => {
-  await site.start()
+  await site.startOnPostgres()
   await site.stopWorkers()
 })
 afterAll(() => site.stop())

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { callerOf, Installation, patience } from './installation.ts'
 
 const site = new Installation()
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
 const register = (document: string) => site.call('POST', 'dags', document)

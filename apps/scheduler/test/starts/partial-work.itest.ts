@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { documentOf, Installation, patience } from './installation.ts'
 
 const site = new Installation()
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
 const start = async (name, body = {}) => (await site.call('POST', `dags/${name}/runs`, body)).id

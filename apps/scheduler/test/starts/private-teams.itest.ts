@@ -20,7 +20,7 @@ const setPrivate = (value: boolean) => site.call('PUT', 'teams/vault', { private
 let member, stranger, both, ledgerRun: string, earlierRun: string
 
 beforeAll(async () => {
-  await site.start()
+  await site.startOnPostgres()
   await site.call('POST', 'datasets?id=7&name=prices', 'price\n1\n', 'text/csv')
   site.scripts.set('churn', deploys('churn', 'champion'))
   await site.waitFor((await site.call('POST', 'runs', dag('open', { churn: step }))).id, 'succeeded')
