@@ -166,6 +166,11 @@ test('a backfill waits for its sources, a run by hand warns, and a repair names 
     { event: 'doubt', run: { outdatedSchedule: 'totals' } },
   ])
   expect(await celeriac('attention')).toContain(`  due ${day}\n  next: celeriac repair export`)
+  await celeriac(`acknowledge ${(await site.listItems('totals'))[0]!.id}`)
+  expect(await site.listItems('totals')).toEqual([])
+  await celeriac(`dags run halves --due ${day}`)
+  await site.settle()
+  expect(await site.listItems('totals')).toHaveLength(1)
   expect(await celeriac('repair export')).toMatch(/export appends its rows again[^]*nothing was started/)
 
   const { addUser } = createUsers(site)
@@ -212,6 +217,7 @@ test('regular runs outdate nothing, although the intervals of the sources overla
   await celeriac('backfill at-two --from 2023-02-02 --to 2023-02-02 --reprocess all')
   await site.settle()
   expect(await site.listItems('moved')).toMatchObject([{ due_times: ['2023-02-02T03:00:00.000Z'] }])
+  expect(await celeriac('repair at-two --plan')).toContain('3 to repeat')
 })
 
 test('a run by hand stands in for a daily source only without an edition, and with a warning', async () => {

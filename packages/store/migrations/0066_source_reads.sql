@@ -256,11 +256,11 @@ BEGIN
 		SELECT jsonb_object_agg('written:' || w.id, w.pin), ('dag:' || NEW.dag_id) || array_agg('dataset:' || w.id)
 		INTO v_pins, v_writes FROM list_written_datasets(NEW.id) w;
 	END IF;
-	-- The repair reads the data sets of the latest change, so a read that has no other writer keeps track of that.
+	-- A read keeps its latest change, which ends an acknowledgement, and whose data sets the repair reads.
 	-- The regular runs of a source's several schedules overlap, and each starts a follower on events by itself. A run ends
 	-- for the first time with version 3.
-	UPDATE source_reads r SET outdated_at = coalesce(r.outdated_at, now()), changed_by = NEW.id
-	WHERE r.span && v_span AND r.source = ANY (v_writes) AND (r.outdated_at IS NULL OR r.span <@ v_span)
+	UPDATE source_reads r SET outdated_at = now(), changed_by = NEW.id
+	WHERE r.span && v_span AND r.source = ANY (v_writes)
 		AND r.run_id NOT IN (SELECT a.id FROM unnest(list_ancestry(NEW)) a)
 		AND (r.span <@ v_span OR r.span @> v_span OR NEW.version > 3 OR run_trigger(NEW.backfill_limit, NEW.submitted_by) <> 'schedule'
 			OR (SELECT s.spec ?| ARRAY['cron', 'every', 'solar'] FROM schedules s WHERE s.name = r.schedule_name));
@@ -382,10 +382,11 @@ BEGIN
 		'createdAt', round(extract(epoch FROM c.read_at) * 1000), 'finishedAt', round(extract(epoch FROM c.ended_at) * 1000)
 	), 'pending', 0, v_now, v_now
 	FROM (
-		SELECT DISTINCT ON (1) concat_ws('/', 'outdated', r.schedule_name, coalesce(
+		SELECT DISTINCT ON (r.schedule_name) concat_ws('/', 'outdated', r.schedule_name, coalesce(
 			(SELECT w.backfill_id::text FROM runs w WHERE w.id = o.changed_by), extract(epoch FROM o.outdated_at)::text
 		), '') AS key, r.schedule_name, r.run_id, r.context ->> 'due_at' AS due_at, r.read_at, r.ended_at
-		FROM list_outdated_reads() o JOIN source_reads r ON r.id = o.id ORDER BY 1, r.context ->> 'due_at', r.id DESC
+		FROM list_outdated_reads() o JOIN source_reads r ON r.id = o.id
+		ORDER BY r.schedule_name, o.outdated_at DESC, r.context ->> 'due_at', r.id DESC
 	) c
 	JOIN schedules s ON s.name = c.schedule_name, find_schedule_rules(s) d, LATERAL (
 		SELECT DISTINCT jsonb_array_elements_text(

@@ -192,7 +192,8 @@ function explainLock({ operator, task, facts }: Subject): Told | null {
   if (lock === undefined) return null
   const next = 'the operators before it in line end; a holder that was lost keeps the lock for a minute'
   const holder = facts.lockHolders?.get(lock) ?? null
-  const message = `it is waiting for the lock ${lock}${holder === null ? '' : `, which the run ${holder} holds`}`
+  const who = holder === facts.run.head.id ? 'another attempt of this run' : `the run ${holder}`
+  const message = `it is waiting for the lock ${lock}${holder === null ? '' : `, which ${who} holds`}`
   return { reasons: [reason('waits_for_lock', message, { lock, holder_run_id: holder })], next }
 }
 

@@ -37,6 +37,9 @@ describe('a run that is queued', () => {
   })
 
   test('waits for the previous run of an ordered backfill', () => {
+    expect(explain(queued, 'read', waiting({ awaited: { dag: 'hours', dueAt: 'noon' } })).summary).toContain(
+      'hours has not succeeded for the due time noon',
+    )
     expect(explain(queued, 'read', waiting({ previousRunId: 'r1' })).summary).toContain(
       'run r1 has not succeeded',
     )

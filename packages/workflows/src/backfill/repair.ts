@@ -25,6 +25,7 @@ import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { planImpact } from '../runs/impact/plan-impact.ts'
 import { submitRun } from '../runs/submit-run.ts'
 import { findSchedule } from '../schedules/dag-schedules.ts'
+import { loadDagSources } from '../schedules/dag-sources.ts'
 import { refusalOf, valuesOf } from '../schedules/resolve-start.ts'
 import { checkSources } from '../schedules/source-coverage.ts'
 import { findStaleRuns, type StaleRun } from '../schedules/stale-runs.ts'
@@ -47,12 +48,12 @@ const maxRuns = 1_000
 export async function repair(request: Request, deps: BackfillDeps): Promise<RepairView> {
   const { schedule: name, dry_run: isPlan } = request
   if (name !== undefined) await requireReader([{ kind: 'schedule', name }], deps)
-  if (name !== undefined) await findSchedule(name, deps.store)
+  const names = name === undefined ? null : await listFollowing(name, deps.store)
   const { bySchedule, isCut } = await findStaleRuns(deps.store)
   const handled: Handled[] = []
   const items: Item[] = []
   let hasMore = isCut
-  for (const [scheduleName, all] of orderChain(bySchedule, name)) {
+  for (const [scheduleName, all] of orderChain(bySchedule, names)) {
     const isHidden = (await findReadRefusal({ kind: 'schedule', name: scheduleName }, deps)) !== null
     const runs = isHidden ? all : all.slice(0, maxRuns - items.length)
     hasMore ||= runs.length < all.length
@@ -64,10 +65,27 @@ export async function repair(request: Request, deps: BackfillDeps): Promise<Repa
   return { dry_run: isPlan, items, has_more: hasMore }
 }
 
-/** Puts each schedule after its sources. With a name, it keeps the chain that passes through that schedule. */
+/** The schedule and all that follow its runs, at any depth. It need not be outdated itself: it may be the corrected source. */
+async function listFollowing(name: string, store: Store): Promise<Set<string>> {
+  const names = new Set([(await findSchedule(name, store)).name])
+  const sourcesOf = new Map<string, string[]>()
+  for (const follower of await store.listEventSchedules()) {
+    const schedules = (await loadDagSources(follower, store)).flatMap((source) => source.schedules)
+    sourcesOf.set(
+      follower.name,
+      schedules.map((each) => each.name),
+    )
+  }
+  // A Set also visits what is added while it is read.
+  for (const each of names)
+    for (const [follower, sources] of sourcesOf) if (sources.includes(each)) names.add(follower)
+  return names
+}
+
+/** Puts each schedule after its sources. With names, it keeps these, their followers and the outdated sources of both. */
 function orderChain(
   bySchedule: ReadonlyMap<string, StaleRun[]>,
-  name: string | undefined,
+  names: ReadonlySet<string> | null,
 ): [string, StaleRun[]][] {
   const links = [...bySchedule].map(([each, runs]) => {
     const reads = runs.flatMap((run) => run.reads)
@@ -76,8 +94,7 @@ function orderChain(
   })
   type Link = (typeof links)[number]
   const feeds = (from: Link, to: Link): boolean => from.writes.some((key) => to.sources.has(key))
-  // A Set also visits what is added while it is read.
-  const chain = new Set(links.filter((link) => name === undefined || link.name === name))
+  const chain = new Set(links.filter((link) => names?.has(link.name) ?? true))
   for (const link of chain) for (const other of links) if (feeds(link, other)) chain.add(other)
   const seen = new Set<Link>()
   const visit = (link: Link): Link[] =>
@@ -104,6 +121,7 @@ async function repeatRuns(
   const contexts = runs.map(({ context }) => context)
   const { awaited } = await checkSources(schedule, contexts, store)
   const backfillId = deps.newId()
+  const minute = Math.floor((await store.readClock()) / 60_000)
   const admission = { gate: () => halveLimits(deps.admission.gate()), kick: () => undefined }
 
   const repeat = async (run: StaleRun, index: number): Promise<Partial<Item>> => {
@@ -112,7 +130,7 @@ async function repeatRuns(
     const sources = handled.filter((each) => run.reads.some((read) => hasRead(read, each.run)))
     if (sources.some(({ newRunId }) => newRunId === undefined))
       throw new AppError('CONFLICT_OUTPUTS_UNAVAILABLE', 'a source has to be repaired first')
-    const runId = await findFreeId(run, store)
+    const runId = await findFreeId(run, minute, store)
     const parameters = keepValues(run, dag, run.isOwn ? valuesOf(schedule, dag.plan) : {})
     const times = inheritTimes(run) ?? run.context
     if (isPlan) {
@@ -170,9 +188,12 @@ function keepValues({ context }: StaleRun, { plan }: DagVersionRecord, given: Js
   return Object.fromEntries(values.filter(([name, value]) => declared.has(name) && value !== null))
 }
 
-/** Concurrent requests agree on the id, so only one of them makes the run. An earlier repair may have failed. */
-async function findFreeId({ runId, dagId, reads }: StaleRun, store: Store): Promise<string> {
-  let id = derivedId(`repair ${runId} ${reads.at(-1)?.outdatedAt}`, dagId)
+/**
+ * Requests of the same minute agree on the id, so only one of them makes the run. A later one must not, because after a restore
+ * it would find the write receipts of a forgotten repair.
+ */
+async function findFreeId({ runId, dagId }: StaleRun, minute: number, store: Store): Promise<string> {
+  let id = derivedId(`repair ${runId} ${minute}`, dagId)
   for (
     let head = await store.findRunHead(id);
     head && isFinalRunState(head.state);
