@@ -53,21 +53,21 @@ export async function leaveRecords(old: ApiClient): Promise<Check> {
 /** Leaves two years of a follower, the first of which the old release lists as out of date. */
 async function leaveStaleRun(old: ApiClient): Promise<Check> {
   const yearly = { cron: '0 0 1 1 *' }
-  await postDocument(old, 'dags', { ...documentOf('source', { read }), schedule: yearly })
-  const schedule = { ...yearly, after: [{ dag: 'kept-source' }] }
-  await postDocument(old, 'dags', { ...documentOf('report', { read }), schedule })
+  await postDocument(old, 'dags', { ...documentOf('years', { read }), schedule: yearly })
+  const schedule = { ...yearly, after: [{ dag: 'kept-years' }] }
+  await postDocument(old, 'dags', { ...documentOf('sums', { read }), schedule })
   const backfill = async (api: ApiClient, dag: string, from: string, to = from) => {
     const { items } = await post(api, `dags/kept-${dag}/backfill`, { from, to, reprocess: 'all' })
     for (const { run_id: id } of items) await finish(api, { id })
   }
   const countStale = async (api: ApiClient) =>
     (await get(api, 'attention')).items.find(({ kind }) => kind === 'stale_runs')?.count
-  for (const dag of ['source', 'report']) await backfill(old, dag, '2023-01-01', '2024-01-01')
-  await backfill(old, 'source', '2023-01-01')
+  for (const dag of ['years', 'sums']) await backfill(old, dag, '2023-01-01', '2024-01-01')
+  await backfill(old, 'years', '2023-01-01')
   expect(await countStale(old)).toBe(1)
   return async (now) => {
     expect(await countStale(now)).toBe(1)
-    await backfill(now, 'source', '2024-01-01')
+    await backfill(now, 'years', '2024-01-01')
     expect(await countStale(now)).toBe(2)
     for (const { new_run_id: id } of (await post(now, 'repairs')).items) await finish(now, { id })
     expect(await countStale(now)).toBeUndefined()
