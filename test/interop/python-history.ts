@@ -15,7 +15,7 @@ const defaultPython = process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin
 export const patiently = { timeout: 90_000, interval: 50 }
 
 /** The application of `python/history_tasks.py`, and a stand-in for the recorder that keeps what it receives. */
-export async function usePluginApp(kind: BrokerKind, python = defaultPython) {
+export async function usePluginApp(kind: BrokerKind, python = defaultPython, env = {}) {
   const names = await ownNames([], kind)
   onTestFinished(() => names.close())
   const queue = historyQueue(names)
@@ -31,11 +31,13 @@ export async function usePluginApp(kind: BrokerKind, python = defaultPython) {
     env: {
       ...process.env,
       ...names.env,
+      ...env,
       PYTHONPATH: join(root, 'packages', 'operators', 'src'),
     },
   }
   const batches = []
   return {
+    names,
     prefix: names.prefix,
     broker,
     batches,
@@ -112,7 +114,11 @@ export async function checkRecords(kind: BrokerKind, pool = 'prefork', python = 
     unknown: ['gone', [1]],
     malformed: ['malformed'],
     ...(pool === 'prefork' && { endless: ['endless'], crash: ['crash'] }),
-    gated: ['gated', [gate]],
+    gated: [
+      'gated',
+      [gate],
+      { time_limit: 600, link: { task: 'flaky', args: [], kwargs: {}, options: {}, immutable: true } },
+    ],
   })
   const recordsOf = (key) => app.batches.flatMap(({ records }) => records).filter(({ id }) => id === ids[key])
   const expectRecord = (key, fields) =>
@@ -122,6 +128,9 @@ export async function checkRecords(kind: BrokerKind, pool = 'prefork', python = 
   const queue = `${app.prefix}celery`
 
   await expectRecord('gated', { state: 'running', worker: 'py@test' })
+  const running = recordsOf('gated').find(({ state }) => state === 'running')
+  expect(running.message.headers).toMatchObject({ id: ids.gated, timelimit: [600, null] })
+  expect(JSON.parse(atob(running.message.body))[2].callbacks).toMatchObject([{ task: 'flaky' }])
   await writeFile(gate, '')
   await expectRecord('gated', { state: 'succeeded' })
   await expectRecord('login', { state: 'waiting', queue, sent_at: expect.any(Number) })
@@ -172,6 +181,7 @@ export async function checkRecords(kind: BrokerKind, pool = 'prefork', python = 
   const sum = (field) => counts.reduce((total, count) => total + count[field], 0)
   expect([sum('count'), sum('unrecorded')]).toEqual([2, 1])
   expect([...recordsOf('frequent'), ...recordsOf('unlisted')]).toEqual([])
+  expect(app.batches.filter((batch) => batch.worker && !batch.needs_metrics)).toEqual([])
   expect(app.batches.filter(({ invalidRecords }) => invalidRecords > 0)).toEqual([])
   const stored = app.batches
     .flatMap(({ records }) => records)

@@ -91,7 +91,7 @@ export async function readCall(id: string, reader: Reader, deps: CallDeps): Prom
       id: taskId,
       name,
       state,
-      parent_id: parentId,
+      parent_id: parentId === taskId ? null : parentId,
     })),
   }
 }
@@ -178,6 +178,7 @@ const attemptView = (attempt: Omit<CallAttempt, 'error'>) => ({
   finished_at: isoOrNull(attempt.finishedAt),
   runtime_ms: attempt.runtimeMs,
   reason: attempt.reason,
+  ...(attempt.executions && { executions: attempt.executions }),
 })
 
 const summaryView = (call: RecordedCall, { maySeeArguments }: Reader): TaskCallSummaryView => ({
@@ -194,7 +195,8 @@ const summaryView = (call: RecordedCall, { maySeeArguments }: Reader): TaskCallS
   result: call.result,
   error: call.error && { type: call.error.type, message: call.error.message },
   root_id: call.rootId,
-  parent_id: call.parentId,
+  // Celery names a call as the parent of its own retry.
+  parent_id: call.parentId === call.taskId ? null : call.parentId,
   group_id: call.groupId,
   retry_of: call.retryOf,
   retried_as: call.retriedAs,

@@ -1,9 +1,17 @@
+import { plainTaskMetricTable } from '@celeriac/queue'
 import type { MetricsOf, MetricTable } from '@celeriac/runtime'
 
-/** Further task names share the label `other`. */
+/** Further names of tasks, and of queues, share the label `other`. */
 export const maxTaskLabels = 200
 
+const { finished, runDuration, outcomes, handlerDuration } = plainTaskMetricTable
+
 export const historyMetricTable = {
+  // The scheduler exports these four for Celery's workers, so that the same alerts and dashboards cover them.
+  finished,
+  runDuration,
+  outcomes,
+  handlerDuration,
   reports: {
     type: 'counter',
     name: 'history_reports_total',

@@ -11,6 +11,7 @@ export function readRecords(delivery: Delivery): DecodedHistory {
     worker,
     records,
     counts,
+    needs_metrics: needsMetrics = false,
     purged = [],
     purged_delayed: dropsDelayed = false,
     purged_at_most: left = Infinity,
@@ -18,9 +19,12 @@ export function readRecords(delivery: Delivery): DecodedHistory {
   } = decodeHistoryBatch(delivery)
   return {
     reports: records.map(toReport),
-    unrecorded: counts.flatMap(({ name, queue, outcome, unrecorded: count }) =>
-      outcome === 'succeeded' && count > 0 ? [{ batchId, at, name, queue, worker: worker ?? '', count }] : [],
-    ),
+    unrecorded: counts.flatMap(({ name, queue, outcome, unrecorded: count, ...all }) => {
+      if (outcome !== 'succeeded' || count === 0) return []
+      const meteredMs = needsMetrics ? all.runtime_ms / Math.max(all.count, count) : undefined
+      return { batchId, at, name, queue, worker: worker ?? '', count, meteredMs }
+    }),
+    needsMetrics,
     purges: purged.map((queue) => ({ queue, at, dropsDelayed, left })),
     invalid: invalidRecords,
   }

@@ -14,6 +14,8 @@ import type { Purge } from './purged-calls.ts'
 export interface DecodedHistory {
   readonly reports: readonly CallReport[]
   readonly unrecorded: readonly UnrecordedCalls[]
+  /** The records come from a worker that exports no metrics. */
+  readonly needsMetrics?: boolean
   readonly purges?: readonly Purge[]
   /** Records or events that were left out. */
   readonly invalid: number

@@ -7,7 +7,8 @@ import {
   taskSucceededName,
 } from '@celeriac/contracts'
 import type { CallReport, TaskHistoryStore } from '@celeriac/core'
-import { maxTaskLabels, type HistoryMetrics } from './metrics.ts'
+import type { HistoryMetrics } from './metrics.ts'
+import { OutcomeMeters } from './outcome-meters.ts'
 import { markPurgedCalls, type Purge } from './purged-calls.ts'
 import { reportsPerWrite, type DecodedHistory } from './recorder-buffer.ts'
 
@@ -29,7 +30,7 @@ export class RecorderWriter {
   readonly #metrics: HistoryMetrics
   /** Most events do not name their task. */
   readonly #internalIds = new Set<string>()
-  readonly #labels = new Set<string>()
+  readonly #meters: OutcomeMeters
   readonly #isRedis: boolean
   #newPurges: Purge[] = []
   #olderPurges: Purge[] = []
@@ -38,16 +39,23 @@ export class RecorderWriter {
     this.#isRedis = isRedis
     this.#history = history
     this.#metrics = metrics
+    this.#meters = new OutcomeMeters(metrics)
   }
 
   async write(batch: readonly DecodedHistory[]): Promise<void> {
     const reports = batch.flatMap((each) => each.reports).filter((report) => !this.#isInternal(report))
+    // Celeriac's workers export their own metrics, and their events never get here.
+    const metered = new Set(batch.flatMap((each) => (each.needsMetrics ? each.reports.map(keyOf) : [])))
     for (let start = 0; start < reports.length; start += reportsPerWrite)
-      for (const { report, name } of await this.#history.recordCalls(
+      for (const { report, name, queue } of await this.#history.recordCalls(
         reports.slice(start, start + reportsPerWrite),
-      ))
-        this.#count(report, name)
-    await this.#history.addUnrecordedCalls(batch.flatMap((each) => each.unrecorded))
+      )) {
+        this.#metrics.reports.inc({ source: report.source })
+        if (report.source === 'event' || metered.has(keyOf(report)))
+          this.#meters.countReport(report, name, queue)
+      }
+    for (const added of await this.#history.addUnrecordedCalls(batch.flatMap((each) => each.unrecorded)))
+      this.#meters.countUnrecorded(added)
     for (const purge of batch.flatMap((each) => each.purges ?? [])) {
       await markPurgedCalls(this.#history, purge, this.#isRedis)
       this.#newPurges.push(purge)
@@ -70,17 +78,6 @@ export class RecorderWriter {
     if (ids.add(taskId).size > maxInternalIds) ids.delete(ids.values().next().value as string)
     return true
   }
-
-  /** Workers that send records count their own tasks. */
-  #count({ source, state, runtimeMs, reason }: CallReport, name: string | null): void {
-    const { reports, eventOutcomes, eventRuntime } = this.#metrics
-    reports.inc({ source })
-    if (source === 'record' || state === 'waiting' || state === 'running') return
-    // Callers can invent any number of unknown names, which must not use up the labels.
-    if (name !== null && reason !== 'unknown_task' && this.#labels.size < maxTaskLabels)
-      this.#labels.add(name)
-    const task = name !== null && this.#labels.has(name) ? name : 'other'
-    eventOutcomes.inc({ task, outcome: state === 'retrying' ? 'retried' : state })
-    if (runtimeMs !== undefined) eventRuntime.observe({ task }, runtimeMs / 1_000)
-  }
 }
+
+const keyOf = ({ taskId, state, at }: CallReport): string => `${taskId} ${state} ${at}`

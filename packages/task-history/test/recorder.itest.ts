@@ -133,6 +133,46 @@ test('events count once, except those of the engine’s tasks and of workers tha
     'succeeded',
   ])
   expect(await read('eventOutcomes', { task: 'mul', outcome: 'succeeded' })).toBe(1)
+  expect(await read('outcomes', { task: 'mul', outcome: 'succeeded' })).toBe(1)
+  expect(await read('finished', { queue: '(unknown)', outcome: 'succeeded' })).toBe(2)
+})
+
+test('the ends on a worker without metrics count once, with those that it sampled out, under bounded labels', async () => {
+  const { read } = await startRecorder()
+  const at = Date.now()
+  const end = (id, fields = {}) => {
+    return { id, retries: 0, name: 'fit', queue: 'ml', worker: 'py', state: 'failed', at, ...fields }
+  }
+  const batch = (records, fields = { needs_metrics: true }) =>
+    encodeHistoryBatch(historyQueue(rabbit.topology).name, {
+      id: randomUUID(),
+      at,
+      worker: 'py',
+      records,
+      counts: [{ name: 'fit', queue: 'ml', outcome: 'succeeded', count: 3, runtime_ms: 30, unrecorded: 3 }],
+      ...fields,
+    })
+  const repeated = batch([
+    end('m1'),
+    end('m2', { state: 'running' }),
+    end('m3', { reason: 'dependency' }),
+    end('m4', { name: 'typo', reason: 'unknown_task' }),
+  ])
+  await sender.publish([repeated, repeated, batch([end('m5')], {})])
+  await expectState('m5', 'failed')
+  const many = Array.from({ length: 201 }, (_, index) =>
+    end(`n${index}`, { name: `n${index}`, queue: `q${index}` }),
+  )
+  await sender.publish([repeated, batch(many, { needs_metrics: true, counts: [] })])
+  await expect.poll(() => read('finished', { queue: 'other', outcome: 'failed' }), patience).toBe(2)
+  expect([
+    await read('outcomes', { task: 'other', outcome: 'failed' }),
+    await read('outcomes', { task: 'fit', outcome: 'failed' }),
+    await read('outcomes', { task: '(unknown)', outcome: 'failed' }),
+    await read('finished', { queue: 'ml', outcome: 'failed' }),
+    await read('finished', { queue: 'ml', outcome: 'succeeded' }),
+    await read('handlerDuration', { task: 'fit', le: '+Inf' }),
+  ]).toEqual([2, 1, 1, 2, 3, 3])
 })
 
 test('switching the history off deletes its queues, unless another scheduler still records', async () => {

@@ -6,7 +6,7 @@ import sys
 import time
 from pathlib import Path
 
-from celery import Celery
+from celery import Celery, chord
 from celery.exceptions import Reject
 
 import celeriac.history
@@ -21,6 +21,7 @@ app = Celery(
     task_default_queue=f"{PREFIX}celery",
     event_exchange=f"{PREFIX}celeryev",
     worker_enable_remote_control=False,
+    backend=os.environ.get("CELERIAC_TEST_PYTHON_BACKEND"),
 )
 celeriac.history.install(app, prefix=PREFIX, redact=["card"])
 
@@ -88,6 +89,9 @@ def crash():
 
 
 def send(name, args=(), options=None):
+    if name == "chord":
+        members = [login.s("ada", "x"), private.s(*args)]
+        return chord([each.set(**options) for each in members], charge.s())().id
     if name != "malformed":
         return app.send_task(name, args, **(options or {})).id
     with app.producer_or_acquire() as producer:

@@ -23,16 +23,15 @@ const stateStyles: Readonly<Record<CallState, Style>> = {
   revoked: 'yellow',
 }
 
-const stateColumn = (io: Io): Column<{ readonly state: CallState }> => ({
+const stateColumn = (io: Io): Column<Pick<TaskCallSummaryView, 'state' | 'executions'>> => ({
   title: 'state',
-  value: ({ state }) => state,
+  value: ({ state, executions }) => (executions === undefined ? state : `${state}, ran ${executions} times`),
   paint: (text, { state }) => io.paint(stateStyles[state], text),
 })
 const idColumn: Column<{ readonly id: string }> = { title: 'id', value: ({ id }) => id }
 const nameColumn: Column<{ readonly name: string | null }> = {
   title: 'task',
   value: ({ name }) => name ?? '?',
-  shrinksTo: 16,
 }
 
 const tagsColumn: Column<TaskCallSummaryView> = {
@@ -81,6 +80,8 @@ export function* callLines(call: TaskCallView, io: Io): Generator<string> {
   const facts = {
     task: call.name,
     state: call.reason === null ? call.state : `${call.state} (${call.reason})`,
+    repeated:
+      call.executions && `one attempt ran ${call.executions} times: its message was delivered or sent again`,
     queue: call.queue,
     args: call.args,
     kwargs: call.kwargs,

@@ -208,3 +208,12 @@ test('task show lists the steps of a durable call, and says what it leaves out',
   expect(await show()).toMatch(/score +call +waiting.*c1 and 2 more\n1 of 60 steps/)
   expect(await show()).toContain('only editors and admins')
 })
+
+test('a list shows whole names and repeated executions', async () => {
+  const name = 'recommender.ml.tasks.train_surprise_model'
+  const items = [{ ...taskCallExamples['TaskCallSummary'], name, executions: 3 }]
+  const { run } = await serve(() => ({ body: { items, next_cursor: null } }))
+  const { out } = await run('task', 'list')
+  expect(out).toContain(name)
+  expect(out).toContain('ran 3 times')
+})

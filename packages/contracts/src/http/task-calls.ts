@@ -27,6 +27,11 @@ const attemptFields = {
     .string()
     .nullable()
     .describe('Why it ended so, such as `unknown_task`, `poison`, `time_limit` or `expired`.'),
+  executions: z
+    .number()
+    .int()
+    .optional()
+    .describe('Present if workers ran one attempt more than once: how often.'),
 }
 const errorSchema = z.object({ type: z.string(), message: z.string() })
 

@@ -128,7 +128,7 @@ const recordSchema = z.object({
   traceback: text(historyLimits.traceback).nullish(),
   /** `unknown_task`, `malformed`, `poison`, `worker_lost`, `time_limit`, `expired` or `terminated`. More may follow. */
   reason: name.nullish(),
-  /** Kept for a retry when the state is `failed`, `revoked` or `rejected`. */
+  /** Kept for a retry when the state is `failed`, `revoked` or `rejected`, and `running` if the call could be lost. */
   message: messageSchema.nullish(),
   /** Why such a record has no message: `redacted`, `too_large` or `malformed`. More may follow. */
   message_omitted: name.nullish(),
@@ -161,6 +161,8 @@ const batchSchema = z.object({
   worker: name.nullish(),
   records: z.array(z.unknown()),
   counts: z.array(countSchema).default([]),
+  /** The worker exports no metrics, so the scheduler does that for it. */
+  needs_metrics: z.boolean().optional(),
   /** The queues that were purged at `at`. */
   purged: z.array(name).optional(),
   /** That purge also deleted the delayed calls on RabbitMQ. */

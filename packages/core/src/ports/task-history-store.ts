@@ -110,6 +110,8 @@ export interface CallAttempt {
   readonly error: CallError | null
   /** Why the attempt ended so, such as `unknown_task`, `poison`, `time_limit` or `expired`. */
   readonly reason: string | null
+  /** Set if workers ran the attempt more than once. A call has the highest number of its attempts. */
+  readonly executions?: number | undefined
 }
 
 /** A call with the state, worker and times of its latest attempt. `sentAt` is that of the first. */
@@ -195,6 +197,8 @@ export interface UnrecordedCalls {
   readonly queue: string
   readonly worker: string
   readonly count: number
+  /** Their mean run time, if the scheduler exports it. The store does not read it. */
+  readonly meteredMs?: number | undefined
 }
 
 export interface CallRetry {
@@ -220,13 +224,13 @@ export interface CallExpiry {
 export interface TaskHistoryStore {
   /**
    * Merges reports into their calls. Reports may repeat and arrive in any order, from several schedulers at once.
-   * Returns those that were new, each with the name of its task.
+   * Returns those that were new, each with the name and queue of its call.
    */
   recordCalls(
     reports: readonly CallReport[],
-  ): Promise<readonly { readonly report: CallReport; readonly name: string | null }[]>
-  /** Adds each batch's counts once, however often they are given. */
-  addUnrecordedCalls(counts: readonly UnrecordedCalls[]): Promise<void>
+  ): Promise<readonly ({ readonly report: CallReport } & Pick<RecordedCall, 'name' | 'queue'>)[]>
+  /** Adds each batch's counts once, however often they are given. Returns those that were new. */
+  addUnrecordedCalls(counts: readonly UnrecordedCalls[]): Promise<readonly UnrecordedCalls[]>
   /**
    * Resolves calls that may never be reported again, and returns how many. A call is deleted if its task had unrecorded
    * successes after it was due. Otherwise it is `revoked` once it has expired. A later report takes precedence over both.

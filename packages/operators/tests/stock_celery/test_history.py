@@ -5,11 +5,13 @@ import sys
 from pathlib import Path
 
 import pytest
-from celery import Celery
+from celery import Celery, chain, group
+from celery.exceptions import ChordError
 from celery.utils.saferepr import saferepr
 
 from celeriac import history
 from celeriac.history import sender
+from celeriac.history.chords import describe_unreached
 from celeriac.history.display import CallDisplay
 from celeriac.history.find_secrets import Call
 from celeriac.history.policies import Policies, Sampler
@@ -140,3 +142,20 @@ def test_paths_and_patterns_are_rejected(name):
     with pytest.raises(ValueError, match="not paths or patterns"):
         history.install(Celery(set_as_current=False), redact=[name])
     assert display(("ada",), history={"redact": [name]}).describe_arguments()["args"] == "(...)"
+
+
+@pytest.mark.parametrize(
+    ("error", "shown"),
+    [
+        (ChordError("Dependency 7f-a raised ValueError('4111')"), "Dependency 7f-a raised ValueError"),
+        (ChordError("Callback error: EncodeError('4111')"), "Callback error: EncodeError"),
+        (ChordError("ValueError('4111')"), "a member raised ValueError"),
+        (ChordError("4111"), "the chord failed"),
+    ],
+)
+def test_the_calls_after_a_failed_chord_name_its_cause_and_none_of_its_values(error, shown):
+    app = Celery(set_as_current=False)
+    a, b, c, d = (app.signature(name).set(task_id=f"id-{name}") for name in "abcd")
+    records = describe_unreached(group(a, chain(b, c)).set(chain=[dict(d)]), error)
+    assert [(each["id"], each["name"]) for each in records] == [(f"id-{name}", name) for name in "abcd"]
+    assert {each["exception_message"] for each in records} == {shown}

@@ -46,6 +46,15 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
     expect(await find('a')).toMatchObject({ retriedAs: 'b' })
   })
 
+  test('the message of a running call is kept if the call is lost, and not if it succeeds', async () => {
+    await history.recordCalls(['lost', 'done'].map((id) => record(id, 'running', 0, { message: '{}' })))
+    await history.recordCalls([
+      record('lost', 'failed', 9, { reason: 'worker_silent', inferredFrom: 'running' }),
+      record('done', 'succeeded', 9),
+    ])
+    expect([(await find('lost')).message, (await find('done')).message]).toEqual(['{}', ''])
+  })
+
   test('an inferred end can be revoked, and gives way to what a worker reports', async () => {
     const inferred = (taskId) =>
       event(taskId, 'failed', 900, { worker: undefined, reason: 'worker_silent', inferredFrom: 'running' })

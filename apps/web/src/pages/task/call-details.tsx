@@ -82,6 +82,9 @@ function Notes({ call }: OfCall) {
     <>
       {linked('retriedAs', call.retried_as)}
       {linked('retryOf', call.retry_of)}
+      {call.executions !== undefined && (
+        <Note tone="warn">{t('call.repeated', { times: call.executions })}</Note>
+      )}
       {call.reason !== null && (
         <Note tone="warn">
           {reasonText(call.reason)}{' '}

@@ -46,6 +46,7 @@ class AttemptRecorder:
         self._sender = sender
         self._sampler = Sampler()
         self._running: set[Attempt] = set()
+        self._last_end: tuple[object, int] = (None, 0)
         sender.serve_worker(consumer.hostname, self._record_long_runs)
 
     @never_raises
@@ -80,7 +81,8 @@ class AttemptRecorder:
             and not attempt.message.delivery_info.get("redelivered")
         )
         is_recorded = (not is_sampled or self._sampler.admit(name, policy.per_second)) and self._sender.add(
-            {**self._describe(attempt, outcome), "runtime_ms": runtime_ms}, may_drop=is_sampled
+            {**self._describe(attempt, outcome), "runtime_ms": runtime_ms, "at": self._time_end(attempt)},
+            may_drop=is_sampled,
         )
         if outcome.state != "waiting":
             queue = self._find_queue(attempt.message) or ""
@@ -112,6 +114,12 @@ class AttemptRecorder:
             if not attempt.has_ended and self._policies.find(attempt.headers["task"]).is_recorded:
                 self._sender.add({**self._describe(attempt, Outcome("running")), "at": attempt.started_at})
 
+    def _time_end(self, attempt: Attempt) -> int:
+        """Two executions of a call that end in one millisecond would look like one record that was sent twice."""
+        (last_id, last_at), call_id = self._last_end, attempt.headers.get("id")
+        self._last_end = (call_id, max(now_ms(), last_at + 1 if call_id == last_id else 0))
+        return self._last_end[1]
+
     def _describe(self, attempt: Attempt, outcome: Outcome) -> Record:
         record = start_record(attempt.headers, outcome.state)
         record |= {
@@ -120,7 +128,8 @@ class AttemptRecorder:
             "started_at": attempt.started_at,
             "reason": outcome.reason,
         }
-        keeps_message = outcome.state in KEEPS_MESSAGE
+        # If the worker dies, the record of the start is the last one, and a retry needs its message.
+        keeps_message = outcome.state in (*KEEPS_MESSAGE, "running")
         if attempt.call is None:
             # A body that cannot be read cannot be searched for secrets, and a decoder's error may quote it.
             return record | {"exception_type": type(outcome.error).__name__, "message_omitted": "malformed"}

@@ -132,7 +132,8 @@ class Sender:
                 counts = [self._counts.pop(key) for key in list(self._counts)[:200]]
                 if not self._records and not self._counts:
                     self._last_taken = self._last_added
-                head = json.dumps({"id": str(uuid.uuid4()), "at": now_ms(), "worker": self._worker, "counts": counts})
+                sender = {"worker": self._worker, "needs_metrics": self._worker is not None}
+                head = json.dumps({"id": str(uuid.uuid4()), "at": now_ms(), **sender, "counts": counts})
                 self._unconfirmed = f'{head[:-1]}, "records": [{",".join(records)}]}}'.encode()
             return self._unconfirmed
 

@@ -15,6 +15,7 @@ from celery.utils.imports import symbol_by_name
 from celery.utils.serialization import get_pickled_exception
 
 from .attempts import Attempt, AttemptRecorder, Outcome
+from .chords import hook_failed_chords
 from .find_secrets import Call
 from .policies import Policies
 from .records import logger, never_raises
@@ -28,6 +29,7 @@ def create_worker_step(policies: Policies, sender: Sender) -> type:
             _warn_of_missing_hooks()
             recorder = AttemptRecorder(consumer, policies, sender)
             _hook_refusals(consumer, recorder)
+            hook_failed_chords(consumer.app, policies, sender)
             for task in consumer.app.tasks.values():
                 task.Request = _extend_request(symbol_by_name(task.Request), recorder)
 
@@ -49,6 +51,9 @@ def _hook_refusals(consumer: Any, recorder: AttemptRecorder) -> None:
 
         def hooked(*args: Any) -> Any:
             recorder.refuse(*describe(*args))
+            if consumer.event_dispatcher is not None:
+                # If no request has marked the events yet, an unknown task would be counted twice.
+                consumer.event_dispatcher.headers["celeriac_history"] = True
             return original(*args)
 
         setattr(consumer, method, hooked)

@@ -65,7 +65,7 @@ interface KnownCall {
 
 /** The row of a call, and the reports that were new to it. */
 interface Change {
-  readonly row: { readonly task_id: string; readonly name: string | null }
+  readonly row: { readonly task_id: string; readonly name: string | null; readonly queue: string | null }
   readonly added: readonly CallReport[]
 }
 
@@ -83,7 +83,9 @@ export const recordCalls: Operation<'recordCalls'> = async (database, reports) =
     if (pending.size > 0) changes.push(await mergeCalls(database, pending))
   }
   await markOriginals(database, reports)
-  return changes.flat().flatMap(({ row, added }) => added.map((report) => ({ report, name: row.name })))
+  return changes
+    .flat()
+    .flatMap(({ row, added }) => added.map((report) => ({ report, name: row.name, queue: row.queue })))
 }
 
 async function insertCalls(database: Database, pending: Map<string, CallReport[]>): Promise<Change[]> {
@@ -124,11 +126,13 @@ function planChange({ taskId, reports: text, isRevoked }: KnownCall, given: read
   const added = given.filter((report) => isCurrent(report) && keys.size < keys.add(keyOfReport(report)).size)
   const all = [...stored, ...added.map(({ taskId: _taskId, ...report }) => report)]
   const reports = mergeReports(added.some(isObserved) ? all.filter(isObserved) : all)
+  const { call, dueAt, expiresAt, hasEnded, waitMs } = summarizeCall(reports, isRevoked)
   // The message moves to its own column. An empty text marks the report that it came with.
   const owner = reports.find((report) => report.message !== undefined)
-  const message = owner?.message ? storableText(owner.message) : null
+  // A running call's message is only kept in case its worker dies.
+  const isObsolete = owner?.state === 'running' && (call.state === 'succeeded' || call.state === 'ignored')
+  const message = isObsolete ? '' : owner?.message ? storableText(owner.message) : null
   if (owner !== undefined) owner.message = ''
-  const { call, dueAt, expiresAt, hasEnded, waitMs } = summarizeCall(reports, isRevoked)
   const rootId = toKey(call.rootId)
   // The engine may take a revoked operator for lost and send it again, so its revocation must outlast the reported end.
   const mayBeOperator =

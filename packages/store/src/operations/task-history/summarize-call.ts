@@ -34,7 +34,12 @@ const perNesting = 2 ** 31
 /** Derives a call from its reports, which are ordered by time. There must be at least one. */
 export function summarizeCall(reports: readonly StoredReport[], isRevoked: boolean): CallSummary {
   const groups = groupByAttempt(reports)
-  const attempts = groups.map(([place, group]) => summarizeAttempt(place % perNesting, group))
+  const steps = pick(reports, 'steps')
+  const attempts = groups.map(([place, group]): CallAttempt => {
+    // The handler of a durable call runs again after each wait.
+    const executions = steps === null ? countExecutions(group) : 1
+    return { ...summarizeAttempt(place % perNesting, group), ...(executions > 1 && { executions }) }
+  })
   const latest = attempts.at(-1) as CallAttempt
   const [latestPlace, latestReports] = groups.at(-1) as [number, StoredReport[]]
   const decisive = latestReports.at(-1) as StoredReport
@@ -52,14 +57,15 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
         ? decisive
         : undefined
   const isAtBroker = latest.state === 'waiting' && latest.worker === null && !isRevoked
-  const steps = pick(reports, 'steps')
   const waits = latest.state === 'waiting' ? (pick(latestReports, 'steps')?.items ?? []) : []
   const open = waits.filter((step) => step.state === 'waiting')
   // A worker of 0.5.0 hides the arguments of a sensitive call, but does not override its caller's tags.
   const tags = pick(reports, 'args') === '(...)' ? null : pick(reports, 'tags')
+  const executions = Math.max(...attempts.map((attempt) => attempt.executions ?? 1))
   return {
     call: {
       ...latest,
+      ...(executions > 1 && { executions }),
       state,
       worker: pick(attempts, 'worker'),
       sentAt: attempts[0]?.sentAt ?? null,
@@ -134,6 +140,20 @@ function summarizeAttempt(attempt: number, reports: readonly StoredReport[]): Ca
     error: last.state === 'succeeded' ? null : pick(reports, 'error'),
     reason: last.reason ?? null,
   }
+}
+
+/** Counts how often the handler of one attempt started, erring on the low side. Repeated reports were dropped before. */
+function countExecutions(reports: readonly StoredReport[]): number {
+  // A delivery that only finds the stored result reports it without a run time.
+  const started = reports.filter(({ startedAt, runtimeMs }) => startedAt !== undefined && runtimeMs !== 0)
+  const records = started.filter(({ source }) => source === 'record')
+  const starts = new Set(records.map(({ worker, startedAt }) => `${worker} ${startedAt}`))
+  // Events do not tell a replacement or a retry from a repetition, so each start also needs a final end.
+  const ends = reports.filter(
+    ({ source, state }) => source === 'event' && ['succeeded', 'failed'].includes(state),
+  )
+  const inEvents = Math.min(started.length - records.length, ends.filter(isObserved).length)
+  return Math.max(starts.size, records.filter(endsAttempt).length, inEvents)
 }
 
 function groupByAttempt(reports: readonly StoredReport[]): [number, StoredReport[]][] {

@@ -1,3 +1,4 @@
+import type { UnrecordedCalls } from '@celeriac/core'
 import type { Operation, Statement } from '../../database.ts'
 import { believedTime } from './call-conditions.ts'
 import { toIndexKey } from './index-text.ts'
@@ -15,14 +16,19 @@ const addCounts: Statement = {
       latest_at = greatest(c.latest_at, excluded.latest_at),
       calls = c.calls + excluded.calls,
       batches = c.batches || excluded.batches
-    where not c.batches @> excluded.batches`,
+    where not c.batches @> excluded.batches
+    returning name, queue, worker`,
 }
 
+type CountKey = Pick<UnrecordedCalls, 'name' | 'queue' | 'worker'>
+const keyOf = ({ name, queue, worker }: CountKey): string => [name, queue, worker].join('\0')
+
 export const addUnrecordedCalls: Operation<'addUnrecordedCalls'> = async (database, counts) => {
-  const rounds: object[][] = []
+  const rounds: Map<string, { readonly row: object; readonly given: UnrecordedCalls }>[] = []
   const batchesByWorker = new Map<string, string[]>()
   const seen = new Set<string>()
-  for (const { batchId, at, count, ...names } of counts) {
+  for (const given of counts) {
+    const { batchId, at, count, ...names } = given
     const [batch, name, queue, worker] = [batchId, names.name, names.queue, names.worker].map(toIndexKey) as [
       string,
       string,
@@ -33,9 +39,16 @@ export const addUnrecordedCalls: Operation<'addUnrecordedCalls'> = async (databa
     const batches = batchesByWorker.get(worker) ?? []
     if (!batches.includes(batch)) batchesByWorker.set(worker, [...batches, batch])
     const round = batchesByWorker.get(worker)?.indexOf(batch) ?? 0
-    ;(rounds[round] ??= []).push({ batch, at, name, queue, worker, count })
+    const row = { batch, at, name, queue, worker, count }
+    ;(rounds[round] ??= new Map()).set(keyOf(row), { row, given })
   }
-  for (const rows of rounds) await database.call(addCounts, [JSON.stringify(rows)])
+  const added: UnrecordedCalls[] = []
+  for (const round of rounds) {
+    const rows = JSON.stringify(Array.from(round.values(), ({ row }) => row))
+    const changed = await database.call<CountKey>(addCounts, [rows])
+    added.push(...changed.flatMap((row) => round.get(keyOf(row))?.given ?? []))
+  }
+  return added
 }
 
 // The ten seconds allow for the difference between the clocks of caller and worker.
