@@ -112,6 +112,7 @@ export { catchUpKinds, findAfterConflict, scheduleDefaults } from './schedule/sc
 export { type ScheduleSpec, scheduleSpecSchema, storedScheduleSpecSchema } from './schedule/schedule-spec.ts'
 export { eventWhenSchema, isEventWhen, type ScheduleWhen } from './schedule/schedule-spec.ts'
 export { timeZoneWarning } from './schedule/time-zone-name.ts'
+export { eitherDayWarning } from './schedule/cron-times.ts'
 export type { BundleUse } from './steps/bundle-uses.ts'
 export {
   codeParams,

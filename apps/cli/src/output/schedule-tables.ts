@@ -127,6 +127,16 @@ function coverageFacts(schedule: ScheduleView): (readonly [string, string])[] {
   return facts.map(([name, value]) => [name, legible(value)])
 }
 
+/** '' for a DAG. */
+const queueText = ({ target }: ScheduleView): string =>
+  'task' in target ? text(target['queue']) || 'celery' : ''
+
+function queueFacts(schedule: ScheduleView): (readonly [string, string])[] {
+  const note = " (the default; your application's routes do not apply, so name another with --queue)"
+  const queue = legible(queueText(schedule))
+  return queue === '' ? [] : [['queue', schedule.target['queue'] ? queue : queue + note]]
+}
+
 const failureColumn = (io: Io) => ({
   title: 'last firing',
   value: ({ failure }: ScheduleView) => (failure ? 'failed' : ''),
@@ -140,6 +150,7 @@ export const scheduleTable = (schedules: readonly ScheduleView[], io: Io): strin
       { title: 'name', value: ({ name }) => name, shrinksTo: 10 },
       { title: 'when', value: whenText, shrinksTo: 10 },
       { title: 'starts', value: targetText, shrinksTo: 10 },
+      ...(schedules.some(queueText) ? [{ title: 'queue', value: queueText, shrinksTo: 10 }] : []),
       { title: 'overlap', value: ({ overlap }) => overlap },
       {
         title: 'next due',
@@ -183,6 +194,7 @@ export function scheduleLines(schedule: ScheduleView): readonly string[] {
     ['name', schedule.name],
     ['when', whenText(schedule)],
     ['starts', targetText(schedule)],
+    ...queueFacts(schedule),
     ...('parameters' in schedule.target
       ? [['with', JSON.stringify(schedule.target['parameters'])] as const]
       : []),
@@ -238,8 +250,13 @@ export const firingTable = (firings: readonly FiringView[], zone: string, io: Io
       { title: 'run or task', value: ({ run_id: run, task_id: task }) => run ?? task ?? '' },
       {
         title: 'outcome',
-        value: ({ reason, message, causes = [], run_state: state, is_doubtful: isDoubtful }) =>
-          [isDoubtful ? 'suspicious result' : state, reason, message, causes.map(causeText).join('; ')]
+        value: ({ reason, message, causes = [], run_state: state, is_doubtful: isDoubtful, ...call }) =>
+          [
+            isDoubtful ? 'suspicious result' : (state ?? call.task_state),
+            call.task_error ?? reason,
+            message,
+            causes.map(causeText).join('; '),
+          ]
             .filter(Boolean)
             .join(': '),
         shrinksTo: 10,

@@ -314,3 +314,17 @@ test('the arguments of a task are sent as they are written', async () => {
   await stub.run('schedules', 'add', 'n', '--every', '1h', '--task', 't', '--args', args)
   expect(stub.asked[0]?.body).toContain(`"args":${args}`)
 })
+
+test('a task schedule shows its queue, and its firings show how their calls ended', async () => {
+  const schedule = aSchedule({ target: { task: 'ml.train', queue: null } })
+  const firing = aFiring({ run_id: null, task_id: 'id', task_state: 'failed', task_error: 'KeyError' })
+  const stub = await serve(({ url }) => ({
+    body:
+      url.includes('nightly') && !url.includes('firings')
+        ? schedule
+        : { items: [url.includes('firings') ? firing : schedule], next_cursor: null },
+  }))
+  expect((await stub.run('schedules', 'show', 'nightly')).out).toMatch(/^queue +celery .*routes.*--queue/m)
+  expect((await stub.run('schedules', 'list')).out).toMatch(/queue[^]*ml\.train +celery/)
+  expect((await stub.run('schedules', 'firings', 'nightly')).out).toContain('failed: KeyError')
+})

@@ -339,6 +339,8 @@ export const firingSchema = named(
       .describe('In a list: the state of that run, unless it was deleted.'),
     is_doubtful: z.literal(true).optional().describe('In a list: present if that run has a verdict.'),
     task_id: z.string().nullable().describe('The task that it started.'),
+    task_state: z.string().optional().describe('In a list: the state of that call, if the history has it.'),
+    task_error: z.string().optional().describe("In a list: the class of that call's latest exception."),
     created_at: instantSchema,
     started_at: instantSchema.nullable(),
   }),

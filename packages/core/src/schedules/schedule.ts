@@ -119,9 +119,11 @@ export interface FiringRecord {
   /** What the error said. */
   readonly message: string | null
   readonly kind: 'run' | 'task'
-  /** Only `listFirings` gives these two. The state is null if there is no run, or it has been deleted. */
+  /** Only `listFirings` gives these four. A state is null if there is no such run or call, or it has been deleted. */
   readonly runState?: RunState | null
   readonly isDoubtful?: boolean
+  readonly taskState?: string | null
+  readonly taskError?: string | null
   readonly createdAt: Instant
   readonly startedAt: Instant | null
 }

@@ -13,7 +13,7 @@ export function cronProblem(expression: string): string | null {
   if (!text.startsWith('@') && length !== fieldNames.length && !hasSeconds)
     return `a cron expression has five fields, for ${fieldNames.join(', ')}: '0 2 * * *' means 02:00 every day; a field for the second may come first`
   // A number in the last field may be a second of Airflow, or a day as Quartz counts them.
-  if (hasSeconds && !/^(\*$|[a-z])/i.test(fields.at(-1) ?? ''))
+  if (hasSeconds && !/^(\*$|\+?[a-z])/i.test(fields.at(-1) ?? ''))
     return 'with six fields, the second comes first, not last as in Airflow, and the day of the week is * or has names, such as MON-FRI'
   try {
     return cronCalendar(text).next(Date.now()) === null ? 'this expression never matches' : null
@@ -23,6 +23,15 @@ export function cronProblem(expression: string): string | null {
       .replace(/^CronPattern: /, '')
       .replace(/^configuration entry (\d)/, (_, field: string) => `the ${fieldNames[Number(field) - 1]}`)
   }
+}
+
+/** Celery requires both day fields to match, so an expression that was copied from there would fire too often. */
+export function eitherDayWarning(expression: string): string | null {
+  const fields = expression.trim().split(/\s+/)
+  const [dayOfMonth = '*', , weekday = '*'] = fields.slice(-3)
+  if (/^[*?]/.test(dayOfMonth) || /^[*?+]/.test(weekday)) return null
+  const both = fields.with(-1, `+${weekday}`).join(' ')
+  return `it fires when either the day of the month or the day of the week matches; to require both, as Celery does, write '${both}'`
 }
 
 const hourMs = 3_600_000

@@ -67,4 +67,5 @@ export const migrationNames: readonly string[] = [
   '0064_withdrawn_days',
   '0065_locks',
   '0066_source_reads',
+  '0067_failed_calls',
 ]

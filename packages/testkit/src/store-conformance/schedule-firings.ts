@@ -30,6 +30,31 @@ export function exerciseFirings(use: () => StoreUnderTest): void {
       })
     })
 
+    test('a call that fails is shown in its firing, and is notified once and without its message', async () => {
+      const { store, sql } = use()
+      const made = await store.createSchedule(aSchedule())
+      const id = (await fire(store, made))[0]?.id ?? ''
+      await store.setNotificationDefaults({ failure: ['team'], success: [], deadline: [], deadlineMs: null })
+      await sql(`insert into task_calls (task_id, state, changed_at, has_ended, reports)
+        values ('${id}', 'retrying', now(), false, '[]'), ('no-uuid-${id}', 'failed', now(), true, '[]')`)
+      expect((await store.listNotifications({ runId: id, limit: 5 })).items).toEqual([])
+      for (const state of ['failed', 'failed', 'running', 'rejected', 'failed'])
+        await sql(`update task_calls set state = '${state}', error_type = 'KeyError', error_text = 'keyerror: 4111'
+          where task_id = '${id}'`)
+      expect(await firingsOf(store, made)).toMatchObject([{ taskState: 'failed', taskError: 'KeyError' }])
+      await sql(`delete from task_calls where task_id like '%${id}'`)
+      await store.setNotificationDefaults(null)
+      const firing = {
+        schedule: made.name,
+        code: 'TASK_FAILED',
+        message: `the task ${aTask().task} failed with KeyError`,
+      }
+      expect((await store.listNotifications({ runId: id, limit: 5 })).items).toMatchObject([
+        { event: 'failure', target: 'team', run: { firing } },
+      ])
+      await sql(`delete from notifications where run_id = '${id}'`)
+    })
+
     test('of any number at once, one fires a due time', async () => {
       const { store } = use()
       const made = await store.createSchedule(aSchedule())

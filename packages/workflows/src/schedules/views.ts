@@ -16,7 +16,7 @@ import {
   type ScheduleRecord,
   type ScheduleTarget,
 } from '@celeriac/core'
-import { timeZoneWarning } from '@celeriac/dag'
+import { eitherDayWarning, timeZoneWarning } from '@celeriac/dag'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { inputOf } from './change-settings.ts'
 
@@ -34,12 +34,15 @@ export const scheduleView = (schedule: ScheduleRecord, failed?: FiringRecord): S
   ...(failed && {
     failure: { due_at: isoOf(failed.dueAt), code: failed.reason ?? '', message: failed.message ?? '' },
   }),
-  ...zoneWarnings(schedule),
+  ...findWarnings(schedule),
 })
 
-function zoneWarnings({ spec: { timezone } }: ScheduleRecord): Pick<ScheduleView, 'warnings'> {
-  const warning = typeof timezone === 'string' ? timeZoneWarning(timezone) : null
-  return warning ? { warnings: [warning] } : {}
+function findWarnings({ spec: { timezone, cron }, target }: ScheduleRecord): Pick<ScheduleView, 'warnings'> {
+  const warnings = [
+    typeof timezone === 'string' && timeZoneWarning(timezone),
+    typeof cron === 'string' && target.kind === 'task' && eitherDayWarning(cron),
+  ].flatMap((warning) => warning || [])
+  return warnings.length > 0 ? { warnings } : {}
 }
 
 export const documentScheduleView = ({ kind, schedule }: DocumentScheduleChange): DocumentScheduleView => ({
@@ -70,6 +73,8 @@ export const firingView = (firing: FiringRecord): FiringView => ({
   ...(firing.runState && { run_state: firing.runState }),
   ...(firing.isDoubtful && { is_doubtful: true }),
   task_id: firing.state === 'started' && firing.kind === 'task' ? firing.id : null,
+  ...(firing.taskState && { task_state: firing.taskState }),
+  ...(firing.taskError && { task_error: firing.taskError }),
   created_at: isoOf(firing.createdAt),
   started_at: isoOrNull(firing.startedAt),
 })

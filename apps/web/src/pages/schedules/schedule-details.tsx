@@ -4,6 +4,7 @@ import type { ComponentProps } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
+import { CallState, type Call } from '../../calls/call-state.tsx'
 import { Note } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
@@ -54,7 +55,9 @@ export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView 
     ...(isTimed ? [[t('catchUp'), t(`catchUps.${catchUp}`)] as const] : []),
     ...(catchUp === 'all' ? [[t('catchUpLimit'), schedule.catch_up_limit] as const] : []),
     ...(end === null ? [] : [[t('endAt'), <When key="end" at={end} />] as const]),
-    ...(typeof target['queue'] === 'string' ? [[t('queue'), target['queue']] as const] : []),
+    ...('task' in target
+      ? [[t('queue'), typeof target['queue'] === 'string' ? target['queue'] : t('defaultQueue')] as const]
+      : []),
     ...(typeof target['expires_s'] === 'number' ? [[t('expires'), target['expires_s']] as const] : []),
     ...given.map((key) => [t(key), <code key={key}>{showTargetPart(schedule, key)}</code>] as const),
   ]
@@ -116,10 +119,24 @@ function Firings({ name }: { readonly name: string }) {
               { title: t('due'), cell: ({ due_at: due }) => <When at={due} /> },
               {
                 title: t('common:column.state'),
-                cell: ({ state, run_state: runState, is_doubtful: isDoubtful, cause, causes = [] }) => (
+                cell: ({
+                  state,
+                  run_state: runState,
+                  is_doubtful: isDoubtful,
+                  cause,
+                  causes = [],
+                  ...call
+                }) => (
                   <>
-                    {runState === undefined ? t(`states.${state}`) : <State state={runState} />}
+                    {runState !== undefined ? (
+                      <State state={runState} />
+                    ) : call.task_state !== undefined ? (
+                      <CallState state={call.task_state as Call['state']} />
+                    ) : (
+                      t(`states.${state}`)
+                    )}
                     {` (${t(`causes.${cause}`)})`}
+                    {call.task_error !== undefined && <p>{call.task_error}</p>}
                     {isDoubtful && <p>{t('doubtful')}</p>}
                     <Causes causes={causes} />
                   </>

@@ -6,7 +6,9 @@ import { firingColumns } from './columns.ts'
 
 const outcomeColumns = `
   (select state from runs where id = f.id) as "runState",
-  exists (select from doubtful_runs where run_id = f.id offset 0) as "isDoubtful"`
+  exists (select from doubtful_runs where run_id = f.id offset 0) as "isDoubtful",
+  (select state from task_calls where task_id = f.id::text) as "taskState",
+  (select error_type from task_calls where task_id = f.id::text) as "taskError"`
 
 const firstPage: Statement = {
   name: 'list_firings',
