@@ -125,12 +125,14 @@ function firingNotice(
   { schedule, code, message }: NonNullable<NotifiedRun['firing']>,
 ): Notice {
   const isLate = event === 'deadline'
+  const isCall = code === 'TASK_FAILED'
+  const fault = isCall ? 'its call failed' : 'could not start anything'
   const error = { code, message: maskText(message) }
   const data = { schedule, firing_id: runId, dag: run.dag, due_at: run.dueAt, error }
   const paragraphs = [
-    `The schedule ${schedule} was due at ${run.dueAt} and ${isLate ? 'has not started by its deadline' : 'could not start anything'}.`,
+    `The schedule ${schedule} was due at ${run.dueAt} and ${isLate ? 'has not started by its deadline' : fault}.`,
     `${error.message} (${code})`,
-    `For more: celeriac schedules show ${schedule}`,
+    `For more: celeriac ${isCall ? `task show ${runId}` : `schedules show ${schedule}`}`,
   ]
   const payload = {
     type: isLate ? 'schedule.deadline_missed' : 'schedule.failed',
