@@ -11,7 +11,7 @@ export const newestPlanFormat = 4
  * one of 0.3 would, and 4 if one of 0.5 would. The database keeps such a scheduler from writing the runs of these plans.
  */
 export const planFormatOf = ({ timeoutMs, operators }: DagPlan): 1 | 2 | 3 | 4 => {
-  if (operators.some(({ lock }) => lock !== undefined)) return 4
+  if (operators.some(({ lock, task }) => (lock ?? task?.broker) !== undefined)) return 4
   return operators.some(needsFormat3) ? 3 : timeoutMs !== undefined || operators.some(needsFormat2) ? 2 : 1
 }
 

@@ -29,6 +29,8 @@ export interface PlainTask {
   readonly kwargs: JsonObject
   /** The queue that it is sent to; null = the queue of plain tasks (`celery`). */
   readonly queue: string | null
+  /** Present when the operator asks for the broker of plain tasks. */
+  readonly broker?: 'tasks'
 }
 
 /** The executor of operators that are plain tasks: workers of other systems too, so no queue of ours. */

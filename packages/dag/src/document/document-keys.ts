@@ -92,6 +92,7 @@ export const operatorKeys: KnownKeys = {
     'kwargs',
     'queue',
     'lock',
+    'broker',
     'pool',
     'priority',
   ],

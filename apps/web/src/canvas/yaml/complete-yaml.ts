@@ -41,6 +41,7 @@ const detailKeys = [
   'args',
   'kwargs',
   'queue',
+  'broker',
   'executor',
   'platform',
   'conf',

@@ -66,6 +66,12 @@ function idleSettings(kind: Exclude<OperatorKind, 'algo_name'>, wait: PlanWait |
 export function refuseIdleSettings(kind: OperatorKind, wait: PlanWait | null, site: OperatorSite): void {
   if (kind === 'algo_name') return
   const { details, path, problems } = site
+  if (kind !== 'task' && present(details, 'broker') !== undefined)
+    problems.add({
+      code: 'unknown_key',
+      message: 'broker is ignored: only a task has one',
+      path: [...path, 'broker'],
+    })
   for (const [key, reason] of Object.entries(idleSettings(kind, wait))) {
     const node = present(details, key)
     // The console writes empty params for every operator, and a shared YAML anchor may turn things off.

@@ -17,7 +17,7 @@ const reserved = { task: ['celeriac.'], queue: ['celeriac.', 'amq.'] } as const
 /** Celery's built-in tasks that send other tasks. Through them a document could forge an operator's message, with any code. */
 const forwardingTasks = /^celery\.(?:chain|chord|chord_unlock|chunks|group|map|starmap)$/
 
-/** Reads `task`, `args`, `kwargs` and `queue`. Null when any of them has a fault: it was reported. */
+/** Reads `task`, `args`, `kwargs`, `queue` and `broker`. Null when any of them has a fault: it was reported. */
 export function readPlainTask(
   details: YamlMapping,
   path: DocumentPath,
@@ -45,12 +45,19 @@ export function readPlainTask(
     problems.add({ code: 'invalid_value', message, path: [...path, 'task'] })
     return null
   }
-  return { name, args: args.value as readonly JsonValue[], kwargs: kwargs.value as JsonObject, queue }
+  const task = { name, args: args.value as readonly JsonValue[], kwargs: kwargs.value as JsonObject, queue }
+  const broker = present(details, 'broker')?.value
+  if (broker === 'tasks') return { ...task, broker }
+  // Only a warning, because released documents may have a key of this name. The value may be a URL with a password.
+  const message =
+    'broker can only be tasks, which means CELERIAC_TASK_BROKER_URL; this value is kept and ignored'
+  if (broker !== undefined) problems.add({ code: 'unknown_key', message, path: [...path, 'broker'] })
+  return task
 }
 
 /** Warns of what belongs to a task, on an operator that is an algorithm. */
 export function warnOfTaskKeys(details: YamlMapping, path: DocumentPath, problems: ProblemList): void {
-  for (const key of ['args', 'kwargs', 'queue']) {
+  for (const key of ['args', 'kwargs', 'queue', 'broker']) {
     if (present(details, key) === undefined) continue
     const message = `${key} only applies to an operator with the key task; it is kept and ignored`
     problems.add({ code: 'unknown_key', message, path: [...path, key], atKey: true })

@@ -14,6 +14,7 @@ const mixed = `dag:
       args: [1, {deep: [true, null]}]
       kwargs: {to: team@example.org}
       queue: reports
+      broker: tasks
       retries: {max: 2, backoff: 5s}
       timeout: 1m
       trigger_rule: all_done
@@ -30,6 +31,7 @@ test('an operator may be a Celery task, with what it is called with and the queu
       args: [1, { deep: [true, null] }],
       kwargs: { to: 'team@example.org' },
       queue: 'reports',
+      broker: 'tasks',
     },
     params: {},
     retry: { max: 2, backoffMs: 5_000 },

@@ -123,10 +123,11 @@ def send_task(
     kwargs: Mapping[str, Any] | None = None,
     *,
     queue: str | None = None,
+    broker: Literal["tasks"] | None = None,
     **options: Unpack[StepOptions],
 ) -> Step:
     """Adds a step that calls a Celery task. Its values are `result` and, if that is a dict, each of its keys."""
-    details = omit_none({"task": name, "args": args, "kwargs": kwargs, "queue": queue})
+    details = omit_none({"task": name, "args": args, "kwargs": kwargs, "queue": queue, "broker": broker})
     return _add_step(_derive_id(str(name)), details, options)
 
 
