@@ -146,6 +146,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const engine = new Engine({
     ...parts,
     broker,
+    taskBroker: hasTaskBroker ? taskBroker : undefined,
     name,
     logger: logger.child({ component: 'engine' }),
     metrics: createEngineMetrics(metrics, parts.algorithms.all(), () => accounts.teams.names),

@@ -19,6 +19,7 @@ export const forwardedOperations = (target: () => Broker): Operations => ({
   countDelayed: async (queue) => target().countDelayed?.(queue),
   peekHeaders: async (queue) => target().peekHeaders?.(queue),
   findMessages: async (search) => target().findMessages?.(search),
+  withdraw: (ids) => target().withdraw?.(ids),
   findLongestDelayMs: async () => target().findLongestDelayMs?.(),
   endDelay: async (queue, correlationId) => target().endDelay?.(queue, correlationId),
 })

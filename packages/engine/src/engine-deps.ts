@@ -11,6 +11,8 @@ import type { FleetCounts, WorkerRegistry } from './leases/worker-registry.ts'
 export interface EngineDeps {
   readonly store: Store
   readonly broker: Broker
+  /** The broker of plain tasks, if that is a separate one. */
+  readonly taskBroker?: Broker | undefined
   readonly topology: Topology
   readonly artifacts: ArtifactLayout
   readonly clock: Clock

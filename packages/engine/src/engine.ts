@@ -203,6 +203,7 @@ export class Engine {
   /** Stops consuming and finishes the batch in progress with what it publishes. It may be called twice, or first. */
   async stop(): Promise<void> {
     this.#runs.stop()
+    this.#state.dispatcher.outbox.link.stop()
     this.#state.dispatcher.placement.stop()
     this.#state.dispatcher.itemLists.stop()
     this.#state.dispatcher.lastValues.stop()

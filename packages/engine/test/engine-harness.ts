@@ -83,7 +83,7 @@ function withEventDeliveryLimit(topology: Topology, deliveryLimit?: number): Top
   return { ...topology, queues }
 }
 
-export interface EngineOptions extends Pick<EngineDeps, 'createChildren' | 'putArtifact'> {
+export interface EngineOptions extends Pick<EngineDeps, 'createChildren' | 'putArtifact' | 'taskBroker'> {
   readonly clock?: Clock
   readonly maxLoadedTasks?: number
   readonly lossSweepMs?: number

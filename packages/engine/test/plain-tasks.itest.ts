@@ -1,3 +1,5 @@
+import { createMemoryBroker } from '@celeriac/broker'
+import { systemClock } from '@celeriac/runtime'
 import { decodeControlMessage } from '@celeriac/contracts'
 import type { Delivery, JsonObject, JsonValue, PlainTask, PlanOperator } from '@celeriac/core'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -22,16 +24,16 @@ const plain = (change: Partial<PlainTask> = {}, more: Partial<PlanOperator> = {}
   }))
 
 /** A worker by hand: takes the messages of a queue, and answers as the test says. */
-async function workerOf(queue = topology.celeryQueue) {
+async function workerOf(queue = topology.celeryQueue, broker = harness.client) {
   const deliveries: Delivery[] = []
-  await harness.client.consume({
+  await broker.consume({
     queue,
     prefetch: 0,
     noAck: true,
     onDelivery: (delivery) => void deliveries.push(delivery),
   })
   const publish = async (exchange: string, routingKey: string, body: JsonValue, headers: JsonObject = {}) => {
-    const outcomes = await harness.client.publish([
+    const outcomes = await broker.publish([
       { exchange, routingKey, headers, body: encoder.encode(JSON.stringify(body)) },
     ])
     expect(outcomes).toEqual(['confirmed'])
@@ -145,4 +147,53 @@ test('a cancel tells every worker to drop the task, and an answer that comes lat
   const next = await worker.message(1)
   expect(next.correlationId).not.toBe(message.correlationId)
   expect(await harness.states(runId)).toMatchObject({ b: 'pending' })
+})
+
+test.each([
+  ['is in memory', false, {}],
+  ['is durable and the operator asks', true, { broker: 'tasks' }],
+] as const)(
+  "tasks use the task broker if the engine's %s, also across a restart",
+  async (_, isDurable, asked) => {
+    const taskBroker = createMemoryBroker({ topology, clock: systemClock })
+    Object.defineProperty(taskBroker, 'isDurable', { value: true })
+    const first = await harness.startEngine('s1', harness.store, { taskBroker, isDurable, lossSweepMs: 10 })
+    const runId = await harness.submit(plain(asked))
+    await expect.poll(() => harness.states(runId), slow).toMatchObject({ a: 'ready' })
+    await taskBroker.start()
+    const worker = await workerOf(topology.celeryQueue, taskBroker)
+    const commands: Delivery[] = []
+    const bindings = [{ exchange: topology.controlExchange, routingKey: '' }]
+    await taskBroker.declarePrivateQueue({ name: 'pidbox', bindings })
+    await taskBroker.consume({ queue: 'pidbox', prefetch: 0, onDelivery: (each) => void commands.push(each) })
+    await expect.poll(() => harness.states(runId), slow).toMatchObject({ a: 'queued' })
+    await first.stop()
+    await worker.callback(await worker.message(0), 'callbacks', 'while stopped')
+    await harness.startEngine('s2', harness.store, { taskBroker, isDurable })
+    const second = await worker.message(1)
+    expect(second.headers?.['task']).toBe('tasks.b')
+    await worker.result(second, 'STARTED', { pid: 1, hostname: 'celery@test' })
+    await expect.poll(() => harness.states(runId), slow).toEqual({ a: 'succeeded', b: 'running' })
+    await harness.tell({ event: 'run.cancel', run_id: runId })
+    await expect
+      .poll(() => commands.map(({ body }) => Buffer.from(body).toString()).join(), slow)
+      .toContain(second.correlationId)
+    expect(worker.count()).toBe(2)
+  },
+)
+
+test("beside a task broker, other tasks stay on the engine's durable broker", async () => {
+  const taskBroker = createMemoryBroker({ topology, clock: systemClock })
+  await harness.startEngine('s1', harness.store, { taskBroker, isDurable: true })
+  await harness.submit(plain())
+  await (await workerOf()).message(0)
+})
+
+test('a message that no worker has taken from the broker in memory ends with its run', async () => {
+  await harness.startEngine('s1')
+  await harness.submit(plain())
+  await harness.waitFor(await harness.submit(plain({}, { timeoutMs: 200 })), 'failed')
+  await expect
+    .poll(() => harness.client.depths([topology.celeryQueue]), slow)
+    .toMatchObject([{ messages: 1 }])
 })

@@ -1,4 +1,4 @@
-import { historyQueue, queueNames, workerQueue, type Topology } from '@celeriac/broker'
+import { historyQueue, prefersTaskBroker, queueNames, workerQueue, type Topology } from '@celeriac/broker'
 import type { PartitionListView, PurgeQueueBody, QueueListView, QueueView } from '@celeriac/contracts'
 import { AppError, isAdminPause, servedPartitions, type QueueUses } from '@celeriac/core'
 import { partitionStandings, type WorkerInfo } from '@celeriac/engine'
@@ -114,8 +114,10 @@ export function collectUsers(
   for (const worker of workers)
     for (const queue of worker.queues.filter((name) => name !== workerQueue(topology, worker.name)))
       add(queue).workers.push(...(worker.alive ? [worker] : []))
-  // Task operators use the engine's broker, even if there is a task broker.
-  for (const { name, executor, queue } of site.role === 'engine' ? (uses?.dags ?? []) : []) {
+  for (const { name, executor, queue, broker: asked } of uses?.dags ?? []) {
+    const isCall =
+      executor === null && prefersTaskBroker(asked ? { broker: asked } : {}, sites[0]?.broker ?? {})
+    if (isCall ? !carriesCalls : site.role !== 'engine') continue
     if (executor === null) add(queue ?? topology.celeryQueue).dags.add(name)
     else if (topology.executors.includes(executor)) add(topology.executorQueue(executor)).dags.add(name)
   }

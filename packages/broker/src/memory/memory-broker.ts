@@ -139,6 +139,10 @@ class MemoryBroker implements Broker {
     return { messages: this.#server.findMessages(id), isComplete: true }
   }
 
+  withdraw(ids: readonly string[]): void {
+    this.#server.withdraw(new Set(ids))
+  }
+
   onState(listener: (state: BrokerState) => void): () => void {
     return this.#state.onChange(listener)
   }

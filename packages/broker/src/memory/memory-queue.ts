@@ -78,6 +78,14 @@ export class MemoryQueue {
     })
   }
 
+  /** A queue with a consumer keeps its messages, because that worker reports the revocation. */
+  withdraw(ids: ReadonlySet<unknown>): void {
+    if (this.#consumers.length > 0) return
+    const kept = this.#ready.list().filter(({ properties }) => !ids.has(properties.headers?.['id']))
+    this.#ready.clear()
+    for (const message of kept) this.#ready.pushBack(message)
+  }
+
   /** Returns false when the queue is full. */
   enqueue(message: StoredMessage): boolean {
     const { maxLength = Infinity, overflow = 'reject-publish' } = this.options

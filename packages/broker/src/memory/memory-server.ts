@@ -124,6 +124,11 @@ export class MemoryServer {
     return [...this.#queues].flatMap(([name, queue]) => (name.includes('celeriac.') ? [] : queue.find(id)))
   }
 
+  /** The platform's own queues are left alone: their consumers answer a revoked message. */
+  withdraw(ids: ReadonlySet<unknown>): void {
+    for (const [name, queue] of this.#queues) if (!name.includes('celeriac.')) queue.withdraw(ids)
+  }
+
   depths(names: readonly string[]): QueueDepth[] {
     return names.flatMap((name) => {
       const queue = this.#queues.get(name)

@@ -257,6 +257,8 @@ export interface Broker {
   endDelay?: ((queue: string, correlationId: string) => Promise<void>) | undefined
   /** Looks for a call's messages with bounded work, without taking them. Undefined where the broker cannot tell. */
   findMessages?: ((search: MessageSearch) => Promise<FoundMessages | undefined>) | undefined
+  /** Drops the waiting messages of the calls with these ids. Only the broker in memory can do this. */
+  withdraw?: ((ids: readonly string[]) => void) | undefined
   /** Registers a listener of state changes; returns its removal. */
   onState(listener: (state: BrokerState) => void): () => void
 }

@@ -5,6 +5,7 @@ export interface QueueUses {
     readonly name: string
     readonly executor: string | null
     readonly queue: string | null
+    readonly broker?: 'tasks' | null
   }[]
   /** Enabled schedules of plain tasks. */
   readonly schedules: readonly { readonly name: string; readonly queue: string | null }[]

@@ -19,6 +19,7 @@ import {
 import type { ArtifactRef, JsonObject, OutgoingMessage, PlanOperator, Run } from '@celeriac/core'
 import { activeTracer, startPublishSpan } from '@celeriac/runtime'
 import type { EngineDeps } from '../engine-deps.ts'
+import { answerQueue, usesTaskBroker } from './task-broker-link.ts'
 
 /** A task is asked to end at its soft limit, and its process is killed this much later. */
 const hardLimitGraceS = 5
@@ -72,7 +73,9 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
   deps.checkParams?.(operator)
   const { attemptId, attempt } = state
   const { id: runId, partition, context } = run.head
-  const replyTo = topology.eventQueue(partition)
+  const replyTo = usesTaskBroker(operator, deps)
+    ? answerQueue(topology, partition)
+    : topology.eventQueue(partition)
   const timeoutS = operator.timeoutMs === null ? null : operator.timeoutMs / 1_000
   const limits = {
     softTimeLimitS: timeoutS,

@@ -1,11 +1,12 @@
 import { refusalOf, declareMissingQueues } from '@celeriac/broker'
 import { avoidHeader, encodeRevoke } from '@celeriac/contracts'
 import { isAppError, messageOf, plainTaskExecutor } from '@celeriac/core'
-import type { TaskFailure } from '@celeriac/core'
+import type { Broker, TaskFailure } from '@celeriac/core'
 import { failedForGood } from '../batch/incoming.ts'
 import { attemptMessage } from './attempt-message.ts'
 import { taskOf, type DispatchDeps, type ReadyAttempt } from './ready-attempt.ts'
 import { SendWindow, type Encoded } from './send-window.ts'
+import { TaskBrokerLink, usesTaskBroker } from './task-broker-link.ts'
 
 /** A confirmed task is written as `queued` only if nothing newer is known about it after this time. */
 const queuedAfterMs = 100
@@ -19,6 +20,7 @@ type Retry = (unconfirmed: readonly ReadyAttempt[], revoked: readonly string[]) 
 /** The publish stage. It sends task messages and revocations, and hands back those that the broker did not confirm. */
 export class Outbox {
   readonly window: SendWindow
+  readonly link: TaskBrokerLink
   readonly #deps: DispatchDeps
   readonly #onRetry: Retry
   readonly #publishing = new Set<Promise<void>>()
@@ -29,6 +31,7 @@ export class Outbox {
   constructor(deps: DispatchDeps, onRetry: Retry) {
     this.#deps = deps
     this.#onRetry = onRetry
+    this.link = new TaskBrokerLink(deps)
     this.window = new SendWindow(
       deps,
       (task) => this.#encode(task),
@@ -49,10 +52,37 @@ export class Outbox {
     this.#publish(this.window.admit(tasks), revoked, after)
   }
 
+  /** The task broker gets its messages apart, so that other runs never wait for it. */
   #publish(encoded: readonly Encoded[], revoked: readonly string[], after?: () => Promise<void>): void {
+    const { broker, taskBroker } = this.#deps
+    const isLinked = ({ task }: Encoded): boolean => usesTaskBroker(task.operator, this.#deps)
+    const [own, linked] = [encoded.filter((each) => !isLinked(each)), encoded.filter(isLinked)]
+    if (revoked.length > 0) broker.withdraw?.(revoked)
+    this.#track(own, revoked, this.#send(broker, own, revoked), after)
+    if (taskBroker !== undefined && (linked.length > 0 || (revoked.length > 0 && this.link.isUsed)))
+      this.#track(linked, [], this.#sendLinked(taskBroker, linked, revoked))
+  }
+
+  async #sendLinked(
+    taskBroker: Broker,
+    encoded: readonly Encoded[],
+    revoked: readonly string[],
+  ): Promise<void> {
+    const tasks = encoded.map(({ task }) => task)
+    const heard = await Promise.all(tasks.map(({ run }) => this.link.listen(run.head.partition)))
+    if (taskBroker.state === 'open' && !heard.includes(false)) await this.#send(taskBroker, encoded, revoked)
+    else if (tasks.length > 0) this.#retry(tasks, [])
+  }
+
+  #track(
+    encoded: readonly Encoded[],
+    revoked: readonly string[],
+    sending: Promise<void>,
+    after?: () => Promise<void>,
+  ): void {
     const tasks = encoded.map(({ task }) => task)
     this.#unconfirmed += tasks.length
-    const publishing = this.#send(encoded, revoked)
+    const publishing = sending
       .catch((error: unknown) => {
         this.#deps.logger.error({ err: error }, 'ready tasks not published; they are tried again')
         this.#retry(tasks, revoked)
@@ -86,15 +116,15 @@ export class Outbox {
     await Promise.all(this.#publishing)
   }
 
-  async #send(encoded: readonly Encoded[], revoked: readonly string[]): Promise<void> {
-    const { broker, topology, metrics } = this.#deps
+  async #send(broker: Broker, encoded: readonly Encoded[], revoked: readonly string[]): Promise<void> {
+    const { topology, metrics } = this.#deps
     const messages = encoded.map(({ message }) => message)
     for (let from = 0; from < revoked.length; from += idsPerRevocation)
       messages.push(encodeRevoke(topology.controlExchange, revoked.slice(from, from + idsPerRevocation)))
     if (messages.length === 0) return
     const outcomes = await broker.publish(messages)
     const unroutable = encoded.filter((_, index) => outcomes[index] === 'unroutable')
-    const retried = unroutable.length > 0 ? await this.#sendToNewQueues(unroutable) : null
+    const retried = unroutable.length > 0 ? await this.#sendToNewQueues(broker, unroutable) : null
     const confirmed: ReadyAttempt[] = []
     const unsent: ReadyAttempt[] = []
     encoded.forEach(({ task, message }, index) => {
@@ -131,11 +161,11 @@ export class Outbox {
   }
 
   /** A plain task may name a queue that does not exist yet. The queues of operators are part of the topology. */
-  async #sendToNewQueues(unroutable: readonly Encoded[]) {
+  async #sendToNewQueues(broker: Broker, unroutable: readonly Encoded[]) {
     const plain = unroutable.filter(({ task }) => task.executor === plainTaskExecutor)
     const queues = plain.map(({ message }) => message.routingKey)
-    if (queues.length === 0 || !(await declareMissingQueues(queues, this.#deps))) return null
-    const outcomes = await this.#deps.broker.publish(plain.map(({ message }) => message))
+    if (queues.length === 0 || !(await declareMissingQueues(queues, { ...this.#deps, broker }))) return null
+    const outcomes = await broker.publish(plain.map(({ message }) => message))
     return new Map(plain.map(({ message }, index) => [message, outcomes[index]]))
   }
 

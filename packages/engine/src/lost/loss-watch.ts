@@ -2,6 +2,7 @@ import { queueOfOperator } from '@celeriac/broker'
 import { encodeEngineMessage } from '@celeriac/contracts'
 import { messageOf } from '@celeriac/core'
 import { Loop } from '@celeriac/runtime'
+import { usesTaskBroker } from '../dispatch/task-broker-link.ts'
 import type { EngineState } from '../engine-state.ts'
 import { weigh } from './evidence.ts'
 import { RollCall } from './roll-call.ts'
@@ -88,7 +89,7 @@ export class LossWatch {
   async #sweep(): Promise<void> {
     const { cache, topology, clock, workers } = this.#state
     const stock = (workers?.live() ?? []).filter(({ software }) => software?.startsWith('py-celery'))
-    const quiet = this.#sent.sweep(
+    const unmoved = this.#sent.sweep(
       cache.all(),
       {
         queueOf: (operator) => queueOfOperator(operator, topology),
@@ -96,6 +97,10 @@ export class LossWatch {
         liveStockWorkers: new Set(stock.map(({ name }) => name)),
       },
       clock.now(),
+    )
+    // The queues and workers of the task broker cannot be asked from here.
+    const quiet = unmoved.filter(
+      ({ run, task }) => !usesTaskBroker(run.plan.operators[task.ordinal], this.#state),
     )
     if (!this.#canHear()) return
     if (this.#sweepsToSkip > 0) this.#sweepsToSkip -= 1

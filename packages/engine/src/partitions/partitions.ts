@@ -29,7 +29,9 @@ export class Partitions {
         inbox.add({ kind: 'delivery', partition, delivery, term: ownership.termOf(partition) }),
       onLost: (partition) => this.#giveUpWithDeliveries(partition),
       // What was sent to a broker inside this process is gone with it, and is sent again in any case.
-      hasUnsettled: (partition) => broker.isDurable && cache.hasReady(partition, dispatcher.isSettled),
+      hasUnsettled: (partition) =>
+        (broker.isDurable || dispatcher.outbox.link.isUsed) &&
+        cache.hasReady(partition, dispatcher.isSettled),
       mayTakeUp: () => !runs.backpressure.isBehind(),
       depthsWithRoom: () => runs.backpressure.depthsWithRoom(),
       setAside: () => setAside.size,

@@ -9,6 +9,7 @@ import {
 import { isOutage } from '@celeriac/runtime'
 import type { RunEffect } from '../batch/batch-draft.ts'
 import { Children } from '../children/children.ts'
+import { usesTaskBroker } from '../dispatch/task-broker-link.ts'
 import type { EngineState } from '../engine-state.ts'
 import { LeaseWatch } from '../leases/lease-watch.ts'
 import { Locks } from '../leases/locks.ts'
@@ -168,8 +169,12 @@ export class Runs {
   }
 
   #owed({ run }: CachedRun): EngineEvent[] {
-    const { setAside, workers, broker } = this.#state
-    const events = recoveryEvents(run, broker.isDurable)
+    const { setAside, workers, broker, dispatcher } = this.#state
+    const isLinked = (ordinal: number): boolean => usesTaskBroker(run.plan.operators[ordinal], this.#state)
+    // Answers may have arrived on the task broker since the last owner listened.
+    if (run.tasks.some(({ ordinal }) => isLinked(ordinal)))
+      void dispatcher.outbox.link.listen(run.head.partition)
+    const events = recoveryEvents(run, broker.isDurable, isLinked)
     if (!setAside.isTried(run.head.id) || isFinalRunState(run.head.state)) return events
     // What workers said while the run was set aside was dropped, so attempts that no worker lists are sent again.
     for (const { ordinal, attempt, attemptId, state, isLeased } of run.tasks)

@@ -4,12 +4,12 @@ import type { Operation } from '../database.ts'
 import { rowsOf } from '../sql-rows.ts'
 
 const dagUses = sql`
-  select d.name, used.executor, used.queue
+  select d.name, used.executor, used.queue, used.broker
   from dags d
   cross join lateral (
     select distinct
       case when step ? 'task' then null else step ->> 'executor' end as executor,
-      step -> 'task' ->> 'queue' as queue
+      step -> 'task' ->> 'queue' as queue, step -> 'task' ->> 'broker' as broker
     from dag_versions v, jsonb_array_elements(v.plan -> 'operators') step
     where v.dag_id = d.id and v.version = d.latest_version
   ) used
