@@ -4,14 +4,15 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Platform } from '../support/platform.ts'
 import { freePort, PlatformProcess, runCommand } from '../support/processes.ts'
+import { patiently, usePluginApp } from './python-history.ts'
 import { ownNames } from './stock-celery.ts'
 import { tasksModule } from './support/celeriac-worker.ts'
 
-test('standalone runs imported and scheduled tasks through Redis, and warns about task operators', async () => {
-  const names = await ownNames([], 'redis')
-  onTestFinished(() => names.close())
+test('standalone runs and records the calls, schedules and DAGs of both kinds of worker through Redis', async () => {
   const redis = await useTestRedis()
   onTestFinished(() => redis.close())
+  const python = await usePluginApp('redis', undefined, { CELERIAC_TEST_PYTHON_BACKEND: redis.url })
+  const { names } = python
   const platform = await Platform.create('embedded')
   onTestFinished(() => platform.destroy())
   Object.assign(platform.env, names.env, {
@@ -30,14 +31,37 @@ test('standalone runs imported and scheduled tasks through Redis, and warns abou
   expect(await celeriac('schedules', 'add', 'tick', ...schedule)).toMatchObject({ code: 0 })
   await expect.poll(() => redis.client.lindex(`${redis.keyPrefix}ticks`, 0)).toBe('7')
 
-  const file = join(platform.scratchDir, 'sum.json')
-  const details = { sum: { task: 'tasks.add', args: [1] } }
-  const dag = { operator_list: ['sum'], operator_rels: {}, operator_details: details }
-  await writeFile(file, JSON.stringify({ name: 'sum', dag }))
-  const { stdout, stderr } = await celeriac('dags', 'register', file)
-  expect(stdout + stderr).toContain('so sum cannot run; restart celeriac standalone with CELERIAC_AMQP_URL')
-
   const scheduler = platform.schedulers[0]!
+  const queue = `${names.prefix}python`
+  python.startWorker(['-c', '2', '-Q', queue])
+  const file = join(platform.scratchDir, 'sum.json')
+  const details = {
+    sum: { task: 'tasks.add', args: [1, 2], timeout: '30s' },
+    login: { task: 'login', args: ['ada', 'x'], queue, timeout: '30s' },
+  }
+  const dag = { operator_list: ['sum', 'login'], operator_rels: {}, operator_details: details }
+  await writeFile(file, JSON.stringify({ name: 'sum', dag }))
+  expect(await celeriac('run', file, '--watch')).toMatchObject({ code: 0 })
+
+  const headers = { authorization: 'Bearer test-token' }
+  const read = async (path) => (await fetch(`${scheduler.url}/api/v1/${path}`, { headers })).json()
+  const twice = ['login', ['ada', 'x'], { task_id: 'twice', queue }]
+  const { ids } = await python.send({ twice, again: twice, body: ['chord', ['diagnosis'], { queue }] })
+  await expect.poll(() => read('task-calls/twice'), patiently).toMatchObject({ executions: 2 })
+  const error = { type: 'ChordError', message: expect.stringMatching(/^Dependency \S+ raised ValueError$/) }
+  await expect
+    .poll(() => read(`task-calls/${ids.body}`), patiently)
+    .toMatchObject({ name: 'charge', state: 'failed', reason: 'dependency', error })
+  await python.send({ stuck: ['flaky', [], { queue: `${names.prefix}celery-idle` }] })
+  await expect
+    .poll(async () => (await read('attention')).items, patiently)
+    .toContainEqual(expect.objectContaining({ kind: 'queue_without_consumer', broker: 'tasks' }))
+  const counted = async () => (await (await fetch(`${scheduler.url}/metrics`)).text()).split('\n')
+  const finished = (outcome) => `celeriac_plain_tasks_finished_total{queue="${queue}",outcome="${outcome}"}`
+  await expect
+    .poll(counted, patiently)
+    .toEqual(expect.arrayContaining([`${finished('succeeded')} 4`, `${finished('failed')} 1`]))
+
   expect(scheduler.process.output).toContain('task broker: connected')
   expect(await (await fetch(`${scheduler.url}/metrics`)).text()).toMatch(/^celeriac_task_broker_up 1$/m)
   // The module has left its own connection to Redis open.

@@ -111,6 +111,7 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
       runs: { ...submitting, ...coding, judge, workers: () => workers.live() },
       explain: {
         ...changing,
+        hasTaskBroker,
         view: explainView({ engine, workers, locks, maxActiveRuns: parts.limits.maxActiveRuns }),
       },
       runEvents: { ...http, store, live: liveFeed },

@@ -57,6 +57,7 @@ const itemSchema = z.object({
   message: z.string().optional().describe('The latest error message, or the question of an approval.'),
   run_id: z.string().optional().describe('The latest failed run, or the run that is waited for.'),
   operator_id: z.string().optional().describe('The operator that failed first, or that asks.'),
+  broker: z.enum(['engine', 'tasks']).optional().describe('The broker of the queue, if there are two.'),
   task_id: z.string().optional().describe('The latest failed call.'),
   version: z.number().int().optional().describe('The version of the model.'),
   source: z.string().optional().describe('The DAG that the schedule waits for.'),

@@ -1,3 +1,4 @@
+import { prefersTaskBroker } from '@celeriac/broker'
 import {
   awaitedLock,
   executedOperator,
@@ -125,6 +126,17 @@ function explainQueued({ operator, task, facts }: Subject): Told {
   const since = task.readyAt === null ? null : isoOf(task.readyAt)
   const waited = task.readyAt === null ? '' : `, for ${lasting(facts.now - task.readyAt)}`
   const details = { queue, executor, ready_since: since }
+  if (facts.hasTaskBroker && prefersTaskBroker(operator.task, { isDurable: !facts.isBrokerInMemory }))
+    return {
+      reasons: [
+        reason(
+          'queue_unknown',
+          `it was sent to ${queue} on the task broker${waited}, and has no answer yet`,
+          details,
+        ),
+      ],
+      next: `a worker on that broker runs it; celeriac queues shows whether one serves ${queue}`,
+    }
   if (depth === null)
     return {
       reasons: [
@@ -179,12 +191,11 @@ function explainQueued({ operator, task, facts }: Subject): Told {
   }
 }
 
-/** Task operators always use the engine's broker, even if plain tasks have another. */
 function adviseTaskWorker(queue: string, { isBrokerInMemory }: Facts): string {
   const start = `start a worker on that RabbitMQ: celeriac worker --import MODULE -Q ${queue} --amqp-url URL, or a Celery worker`
   return isBrokerInMemory === true
-    ? `no worker can join the in-memory broker, and task operators do not use a task broker; restart celeriac standalone with CELERIAC_AMQP_URL, and ${start}`
-    : `task operators use the engine's RabbitMQ; ${start}`
+    ? `no worker can join the in-memory broker; restart celeriac standalone with your workers' broker in CELERIAC_TASK_BROKER_URL, or with CELERIAC_AMQP_URL and ${start}`
+    : `without broker: tasks, a task operator uses the engine's RabbitMQ; ${start}`
 }
 
 function explainLock({ operator, task, facts }: Subject): Told | null {

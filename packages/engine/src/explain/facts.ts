@@ -58,6 +58,8 @@ export interface Facts {
   readonly broker: BrokerState
   /** No worker of another process can join such a broker. */
   readonly isBrokerInMemory?: boolean
+  /** Plain tasks have a separate broker. */
+  readonly hasTaskBroker?: boolean
   /** Queue that the messages of an operator go to. */
   readonly queueOf: (operator: PlanOperator) => string
   /** Null: there is no such queue, or the broker cannot be asked. */

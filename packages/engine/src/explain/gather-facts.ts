@@ -33,6 +33,7 @@ export interface ExplainView extends Pick<Facts, 'isMissing' | 'isWorkerAlive' |
 export interface GatherDeps {
   readonly store: Pick<Store, 'findRun' | 'listAttempts' | 'findAdmission' | 'findLockHolders'>
   readonly broker: Pick<Broker, 'state' | 'depths'> & { readonly isDurable?: boolean }
+  readonly hasTaskBroker?: boolean
   readonly topology: Topology
   readonly clock: Clock
   readonly view: ExplainView
@@ -81,6 +82,7 @@ export async function gatherFacts(
     partition: view.partitionOf(run.head),
     broker: broker.state,
     isBrokerInMemory: broker.isDurable === false,
+    hasTaskBroker: deps.hasTaskBroker === true,
     pools: view.pools?.(),
     queueOf,
     depthOf: (queue) => depths.get(queue) ?? null,

@@ -150,9 +150,9 @@ describe('an operator that is queued', () => {
     const operators = run.plan.operators.map((operator) => ({ ...operator, task }))
     const facts = { ...depth(1, 0), run: { ...run, plan: { ...run.plan, operators } }, queueOf: () => 'mail' }
     expect(explain(harness, 'fit', facts).next).toContain('-Q mail --amqp-url')
-    expect(explain(harness, 'fit', { ...facts, isBrokerInMemory: true }).next).toContain(
-      'restart celeriac standalone with CELERIAC_AMQP_URL',
-    )
+    const next = (more) => explain(harness, 'fit', { ...facts, isBrokerInMemory: true, ...more }).next
+    expect(next({})).toContain('CELERIAC_TASK_BROKER_URL, or with CELERIAC_AMQP_URL')
+    expect(next({ hasTaskBroker: true })).toContain('celeriac queues shows whether one serves mail')
   })
 
   test('waits for a worker that does not exist', () => {

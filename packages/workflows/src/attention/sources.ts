@@ -124,9 +124,10 @@ const queues: Source = async ({ fleet, recorder }) => {
   const found = items
     .filter((item) => !unread.some(({ queue }) => queue === item.queue))
     .toSorted((a, b) => b.messages - a.messages)
-    .flatMap(({ queue, messages, warning }): AttentionItem[] =>
-      warning ? [{ kind: 'queue_without_consumer', subject: queue, count: messages, since: null }] : [],
-    )
+    .flatMap(({ queue, messages, warning, broker }): AttentionItem[] => {
+      const place = { subject: queue, ...(fleet.sites.length > 1 && { broker }) }
+      return warning ? [{ kind: 'queue_without_consumer', ...place, count: messages, since: null }] : []
+    })
   if (parked > 0) found.unshift({ kind: 'parked_messages', subject: null, count: parked, since: null })
   const names = unread.map(({ queue }) => queue)
   const depths = names.length === 0 ? [] : await fleet.deps.taskBroker.depths(names)

@@ -32,8 +32,8 @@ const wordings: Record<
 > = {
   no_worker: () => ['no worker is online', 'worker'],
   worker_paused: ({ subject }) => [`worker ${subject} takes no operators`, 'workers'],
-  queue_without_consumer: ({ subject, count }) => [
-    `queue ${subject} has ${counted(count, 'message')} and no consumer`,
+  queue_without_consumer: ({ subject, count, broker }) => [
+    `queue ${subject}${broker ? ` on the ${broker === 'tasks' ? 'task' : 'engine'} broker` : ''} has ${counted(count, 'message')} and no consumer`,
     'queues',
   ],
   parked_messages: ({ count }) => [counted(count, 'parked message'), 'parked list'],

@@ -116,13 +116,19 @@ export function Cause({ item, isGone = false, onChoose, onRunAgain, onRepair }: 
 }
 
 /** The error behind an item, or a sentence about what the item means. */
-function Reason({ item: { kind, code, message, count, intervals } }: { readonly item: AttentionItem }) {
+function Reason({
+  item: { kind, code, message, count, intervals, broker },
+}: {
+  readonly item: AttentionItem
+}) {
   const { t } = useTranslation('home')
   if (intervals !== undefined) return <Intervals intervals={intervals} />
   if (kind === 'failed_tasks') return [code, message].filter(Boolean).join(': ') || t('kind.failed_tasks.why')
   if (kind === 'undelivered_notifications')
     return t(code === 'pending' ? 'attention.retrying' : 'attention.givenUp', { message })
   if (kind === 'queue_without_consumer' && count === 0) return t('attention.missingQueue')
+  if (broker !== undefined)
+    return `${t(`attention.onBroker.${broker}`)} ${t('kind.queue_without_consumer.why', { count })}`
   if (message === undefined) return t(`kind.${kind}.why`, { count })
   if (kind === 'doubtful_runs') return warningText({ code: code ?? '', message })
   if (kind === 'pending_approvals') return roundFigures(message)
