@@ -5,22 +5,25 @@ import { isUuid } from '../../uuid.ts'
 import { firingColumns } from './columns.ts'
 
 const outcomeColumns = `
-  (select state from runs where id = f.id) as "runState",
-  exists (select from doubtful_runs where run_id = f.id offset 0) as "isDoubtful",
-  (select state from task_calls where task_id = f.id::text) as "taskState",
-  (select error_type from task_calls where task_id = f.id::text) as "taskError"`
+  (select state from runs where id = f.id and f.kind = 'run') as "runState",
+  exists (select from doubtful_runs where run_id = f.id and f.kind = 'run' offset 0) as "isDoubtful",
+  c.state as "taskState", c.error_type as "taskError"`
+
+const withCalls = `schedule_firings f left join lateral (
+  select state, error_type from task_calls where task_id = f.id::text and f.kind = 'task' offset 0
+) c on true`
 
 const firstPage: Statement = {
   name: 'list_firings',
   text: `
-    select ${firingColumns}, ${outcomeColumns} from schedule_firings f where f.schedule_id = $1
+    select ${firingColumns}, ${outcomeColumns} from ${withCalls} where f.schedule_id = $1
     order by f.due_at desc, f.id desc limit $2`,
 }
 
 const laterPage: Statement = {
   name: 'list_firings_after',
   text: `
-    select ${firingColumns}, ${outcomeColumns} from schedule_firings f
+    select ${firingColumns}, ${outcomeColumns} from ${withCalls}
     where f.schedule_id = $1 and (f.due_at, f.id) < (to_timestamp($3::float8 / 1000)::timestamptz(3), $4::uuid)
     order by f.due_at desc, f.id desc limit $2`,
 }
