@@ -38,7 +38,7 @@ def install(
     """
     if hasattr(app, "celeriac_history"):
         raise RuntimeError("celeriac.history.install was already called for this application")
-    policies = Policies(app, sample, redact)
+    policies = app.celeriac_policies = Policies(app, sample, redact)
     sender = app.celeriac_history = Sender(app, f"{prefix}celeriac.history")
     app.steps["consumer"].add(create_worker_step(policies, sender))
     signals.before_task_publish.connect(add_nesting_header)
