@@ -8,7 +8,7 @@ import { expect, vi } from 'vitest'
 import { root } from '../support/processes.ts'
 
 const venv = join(root, '.venv', 'bin', 'python')
-const python = process.env['CELERIAC_PYTHON'] ?? (existsSync(venv) ? venv : 'python3')
+export const python = process.env['CELERIAC_PYTHON'] ?? (existsSync(venv) ? venv : 'python3')
 
 export type BrokerKind = 'rabbitmq' | 'redis'
 

@@ -52,6 +52,18 @@ const isolationsInUse = ({ tasks }: TaskApp, { pool }: PlainTaskSettings): Reado
 export const hasInlineTasks = (app: TaskApp, settings: PlainTaskSettings): boolean =>
   isolationsInUse(app, settings).has('inline')
 
+export function checkQueueConcurrency(
+  given: WorkerConfig['queueConcurrency'] | undefined,
+  queues: readonly string[],
+): Readonly<Record<string, number>> {
+  const unserved = Object.keys(given ?? {}).filter((queue) => !queues.includes(queue))
+  if (unserved.length === 0) return given ?? {}
+  throw new AppError(
+    'CONFIG_INVALID',
+    `--queue-concurrency names ${unserved.join(', ')}; add that to --queues`,
+  )
+}
+
 /** What a worker needs to run the tasks of these modules. Throws CONFIG_INVALID when they cannot be loaded. */
 export async function plainTasksOf(
   settings: PlainTaskSettings & Partial<Pick<WorkerConfig, 'dataDir' | 'queues' | 'queueConcurrency'>>,
@@ -59,13 +71,7 @@ export async function plainTasksOf(
   logger: Logger,
 ): Promise<PlainTasksOptions> {
   const { autoscale, dataDir, maxMemoryPerTaskChildMib: memoryMib } = settings
-  const queueConcurrency = settings.queueConcurrency ?? {}
-  const unserved = Object.keys(queueConcurrency).filter((queue) => !queues.includes(queue))
-  if (unserved.length > 0)
-    throw new AppError(
-      'CONFIG_INVALID',
-      `--queue-concurrency names ${unserved.join(', ')}; add that to --queues`,
-    )
+  const queueConcurrency = checkQueueConcurrency(settings.queueConcurrency, queues)
   // Children have the same working directory, but a package must not depend on it.
   const modules = settings.import.map((name) => (name.startsWith('.') ? path.resolve(name) : name))
   const isolation = isolationOf[settings.pool]

@@ -19,7 +19,13 @@ import {
   type SteadyClock,
   systemClock,
 } from '@celeriac/runtime'
-import { containHandlerErrors, createTaskWorker, reportReadiness, loadTaskApp } from '@celeriac/tasks'
+import {
+  containHandlerErrors,
+  createTaskWorker,
+  reportReadiness,
+  loadTaskApp,
+  type PlainTasksOptions,
+} from '@celeriac/tasks'
 import { requireOperatorSystem } from '@celeriac/runtime/system'
 import { hostname } from 'node:os'
 import { createArtifactLogs } from './artifact-logs.ts'
@@ -59,6 +65,8 @@ export interface WorkerParts {
   readonly version: string
   /** The result of `prepareWorker` for the same settings, clock and metrics. @default it is prepared now */
   readonly prepared?: PreparedWorker | undefined
+  /** @default those of the imported modules */
+  readonly plain?: PlainTasksOptions
   /** It is called when remote control tells the worker to end. @default the worker stops, the program goes on */
   readonly onShutdown?: () => void
 }
@@ -92,7 +100,8 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   reportBuild(metrics, { service: 'worker', version: parts.version })
   const { nodeName, served, placement, operators } =
     parts.prepared ?? (await prepareWorker(settings, { topology, logger, clock, metrics }))
-  const plain = served.plain.length === 0 ? null : await plainTasksOf(settings, served.plain, logger)
+  const plain =
+    parts.plain ?? (served.plain.length === 0 ? null : await plainTasksOf(settings, served.plain, logger))
   const { artifactUrl = null, dataDir = '.' } = settings
   const ownRoot = artifactRootUrl({ artifactUrl, dataDir })
   // Plain tasks do not use the artifact store.
@@ -198,13 +207,15 @@ function hasProcess(executor: LocalExecutor): boolean {
   return idle + busy > 0
 }
 
+export type DistributedOptions = Pick<WorkerParts, 'logger' | 'version' | 'onShutdown' | 'metrics' | 'clock'>
+
 /**
  * Opens a connection to the broker and starts a worker on it; both end together. A worker that is given `metrics` is
  * part of another service, and serves no HTTP.
  */
 export async function startDistributedWorker(
   given: ConfigWithOptionalBroker,
-  options: Pick<WorkerParts, 'logger' | 'version' | 'onShutdown' | 'metrics' | 'clock'>,
+  options: DistributedOptions,
 ): Promise<RunningWorker> {
   const { url, queuePrefix } = await chooseBroker(given, options.logger)
   const config = { ...given, queuePrefix }
@@ -229,18 +240,22 @@ export async function startDistributedWorker(
     name,
     logger: options.logger,
   })
+  return startOnOwnBroker(config, { ...options, broker, topology, settings: { ...config, name } })
+}
+
+/** Starts the broker of the parts and then the worker. */
+export async function startOnOwnBroker(
+  config: Pick<WorkerConfig, 'httpHost' | 'httpPort'>,
+  parts: Omit<WorkerParts, 'http'>,
+): Promise<RunningWorker> {
+  const { broker } = parts
   const address = { host: config.httpHost, port: config.httpPort }
   const early =
-    options.metrics === undefined
-      ? await startEarlyServer({ ...address, ...httpLimits }, options.version)
-      : null
+    parts.metrics === undefined ? await startEarlyServer({ ...address, ...httpLimits }, parts.version) : null
   try {
     await broker.start()
     const worker = await startWorker({
-      broker,
-      topology,
-      ...options,
-      settings: { ...config, name },
+      ...parts,
       http: early === null ? null : { ...address, early },
     })
     const withBroker = async (ended: Promise<void>): Promise<void> => {

@@ -1,6 +1,7 @@
 /** Searches a call for the values that must stay out of the history. */
 import { hasNone, isStepAnswer, isTaggedValue, taskFailedName, type TaskCall } from '@celeriac/celery'
 import { isSecretName } from '@celeriac/core'
+import { isUnread } from '../worker/plain/settling/settler.ts'
 import type { HistoryPolicies, HistoryPolicy } from './history-options.ts'
 
 export interface Secrets {
@@ -34,6 +35,7 @@ export function findSecrets(call: SearchedCall, policies: HistoryPolicies, budge
   const policy = policies.of(call.task)
   if (
     policy.isSensitive ||
+    isUnread(call) ||
     hidesValues(call.argsrepr, call.args) ||
     (hidesValues(call.kwargsrepr, call.kwargs) && !hasEngineRepr(call))
   )

@@ -90,6 +90,7 @@ export function taskRecord(
   if (end.kind === 'returned' && state === 'succeeded') record.result = display.result(end.value)
   if (failure)
     Object.assign(record, display.failure(failure, end.kind === 'refused' || end.kind === 'killed'))
+  if (end.kind === 'settled') Object.assign(record, end.shown)
   record.reason = reasonOf(end, task)
   if (!keepsMessage) return record
   const { withheld } = display.secrets
@@ -169,6 +170,7 @@ export const unreachedRecord = (
 })
 
 function reasonOf(end: TaskEnd, { isQuarantined }: PlainTask): string | undefined {
+  if (end.kind === 'settled') return end.reason === 'revoked' ? undefined : (end.reason ?? undefined)
   if (end.kind === 'lost') return isQuarantined ? 'poison' : 'worker_lost'
   if (end.kind === 'killed') return end.reason
   if (end.kind !== 'refused' || end.reason === 'revoked') return undefined

@@ -165,6 +165,7 @@ function describeEnd(end: JobEnd, thrown: unknown, limitS: number | null): Parti
     case 'ignored':
       return thrown instanceof Suspended ? {} : { state: 'IGNORED' }
     case 'waiting':
+    case 'settled':
       return {}
     case 'lost':
       return { state: 'REJECTED' }

@@ -13,18 +13,23 @@ import { endSoon, readyNote, readyReport, runUntilStopped } from '../../services
 import { loadTsxIfNeeded } from '../../services/typescript-loader.ts'
 import { runWatched } from '../../services/watch-mode.ts'
 import { cliVersion } from '../../version.ts'
+import { addCeleryFlags, findCeleryApp, listIgnoredFlags, toCeleryOptions } from './celery-flags.ts'
+
+/** Celery waits for running tasks without a limit, and a task that is acknowledged early cannot be handed back. */
+const warmShutdownS = 604_800
 
 type Flags = Readonly<Record<string, unknown>>
 
 export const workerCommand: AddCommands = (program, cli) => {
   const { io } = cli
-  defineCommand(program, 'worker', { group: 'Services', jsonLines: 'ready' })
+  addCeleryFlags(defineCommand(program, 'worker', { group: 'Services', jsonLines: 'ready' }))
     .description(
       'run a worker for operators on RabbitMQ, or plain tasks on RabbitMQ or Redis; you can run several, on any machine',
     )
     .firstScreen(9, 'start a worker for your tasks')
     .commonOptions(
       '--import',
+      '--app',
       '--broker-url',
       '--amqp-url',
       '--queues',
@@ -34,16 +39,26 @@ export const workerCommand: AddCommands = (program, cli) => {
       '--http-port',
       '--log-level',
     )
-    .examples('celeriac worker --import ./tasks.mjs', 'celeriac worker -c 8 -Q local')
+    .examples(
+      'celeriac worker --import ./tasks.mjs',
+      'celeriac worker -A proj',
+      'celeriac worker -c 8 -Q local',
+    )
     .jsonNote(readyNote)
     .settings(workerConfigSchema)
     .option('--watch', 'restart when a file that the worker has loaded changes; for development')
     .action(async (flags: Flags) => {
-      const { config, warnings, printable } = await readWorkerSettings(flags)
+      const app = findCeleryApp(flags)
+      // With -A, the pool is one of Celery's.
+      const loaded = await (app === null
+        ? readWorkerSettings(flags)
+        : readSettings(withOptionalBroker, { ...flags, pool: undefined }))
+      const { config, warnings, printable } = loaded
       if (flags['watch'] === true) return cli.end((await runWatched()) ? 'ok' : 'internal')
       await loadTsxIfNeeded(config.import)
       const logger = serviceLogger('worker', config.logLevel, flags['json'] === true)
-      for (const warning of warnings) logger.warn({ warning }, 'configuration')
+      for (const warning of [...warnings, ...listIgnoredFlags(flags)])
+        logger.warn({ warning }, 'configuration')
       logger.info({ config: printable }, 'worker is starting')
       closeNewFiles(config)
       const { startDistributedWorker } = await import('@celeriac/worker/start')
@@ -55,11 +70,20 @@ export const workerCommand: AddCommands = (program, cli) => {
       const service: Service = {
         name: 'worker',
         start: async () => {
-          worker = await startDistributedWorker(config, {
-            logger,
-            version: cliVersion,
-            onShutdown: () => shutdown.abort(),
-          })
+          const options = { logger, version: cliVersion, onShutdown: () => shutdown.abort() }
+          if (app === null) return void (worker = await startDistributedWorker(config, options))
+          const { startCeleryWorker } = await import('@celeriac/worker/celery')
+          const drainTimeoutS =
+            loaded.origins.drainTimeoutS === 'default' ? warmShutdownS : config.drainTimeoutS
+          worker = await startCeleryWorker(
+            { ...config, drainTimeoutS },
+            {
+              ...options,
+              app,
+              celeryOptions: toCeleryOptions(flags, loaded),
+              keepsOutputClean: flags['json'] === true,
+            },
+          )
         },
         stop: async () => worker?.stop(),
         abort: async () => worker?.abort(),

@@ -68,6 +68,15 @@ class Connection:
                 return None
         return frame
 
+    def receive_bytes(self, count: int) -> bytes:
+        """Reads raw bytes that follow a frame."""
+        while len(self._buffer) < count:
+            if not self.fill():
+                raise ConnectionError("the connection ended inside a message")
+        data = bytes(self._buffer[:count])
+        del self._buffer[:count]
+        return data
+
     def fill(self) -> bool:
         """Reads once what is there (blocking); False at the end of the stream."""
         chunk = self.stream.recv(65536)

@@ -1,6 +1,6 @@
 /** Celery's control commands, with Celery's answers. */
 import { defined, pythonRepr, type TaskValue } from '@celeriac/celery'
-import { AppError, messageOf } from '@celeriac/core'
+import { AppError, messageOf, type JsonValue } from '@celeriac/core'
 import { z } from 'zod'
 import type { PlainWorker } from '../plain/plain-worker.ts'
 import { tasksPerSecond } from '../plain/waiting/rate-limit.ts'
@@ -49,7 +49,7 @@ export function controlCommands(node: ControlledNode): ReadonlyMap<string, Contr
   ])
 }
 
-function revocations({ consumers, revoked, clock }: ControlledNode): Commands {
+function revocations({ consumers, revoked, clock, app }: ControlledNode): Commands {
   const revoke: ControlCommand = (given) => {
     const parsed = revokeSchema.safeParse(given)
     if (!parsed.success) return nok('revoke needs a task_id: a string or a list of strings')
@@ -58,6 +58,13 @@ function revocations({ consumers, revoked, clock }: ControlledNode): Commands {
     for (const id of ids) revoked.learn({ id, at, isReplaced: false })
     for (const id of replaced) revoked.learn({ id, at, isReplaced: true })
     if (storedAt === undefined) void consumers.plain?.revocations.keep(ids, at)
+    if (app?.settler !== undefined) {
+      const running = new Set(consumers.held('active').map(({ id }) => id))
+      app.settler.noteRevocation(
+        ids.filter((id) => !running.has(id)),
+        given['signal'] as JsonValue,
+      )
+    }
     const terminated = consumers.revoke(new Set([...ids, ...replaced]), terminate)
     if (!terminate) return ok(`tasks ${ids.join(', ')} flagged as revoked`)
     return ok(terminated.length === 0 ? 'terminate: tasks unknown' : `terminate: ${terminated.join(', ')}`)
@@ -73,6 +80,7 @@ function revocations({ consumers, revoked, clock }: ControlledNode): Commands {
       // This is Celery's answer letter for letter, because its clients compare it.
       const text = pythonRepr(headers)
       consumers.plain?.stamps.add(stamps)
+      app?.settler?.noteRevocation([], given['signal'] as JsonValue)
       const terminated = consumers.plain?.revoke(({ call }) => carriesStamp(call, stamps), terminate) ?? []
       if (!terminate) return ok(`headers ${text} flagged as revoked, but not terminated`)
       return ok(terminated.length === 0 ? `headers ${text} were not terminated` : `headers ${text} revoked`)

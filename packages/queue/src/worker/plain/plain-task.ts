@@ -5,6 +5,7 @@ import { notedReturns, returnsOf } from '../delivery/redelivery.ts'
 import type { RunningJob, TaskPool } from '../pool/task-pool.ts'
 import type { RegisteredTask } from './app/registered-task.ts'
 import type { TaskRequest } from './app/task-context.ts'
+import { isUnread } from './settling/settler.ts'
 
 /** How the worker starts a task that has limits across the fleet. */
 export interface TaskLimitState {
@@ -140,6 +141,7 @@ export class PlainTask extends ReceivedTask {
       ...super.info(),
       args: jsonOr(args, () => pythonRepr(args, { isTuple: true })),
       kwargs: jsonOr(kwargs, () => pythonRepr(kwargs)),
+      ...(isUnread(this.call) && { args: this.call.argsrepr ?? null, kwargs: this.call.kwargsrepr ?? null }),
       delivery_info: { exchange, routing_key: this.queue, priority, redelivered: this.returns > 0 },
       worker_pid: this.running?.pid ?? null,
     }

@@ -59,11 +59,13 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
 export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   readonly held = new HeldTasks(this.options.worker)
   readonly revocations = new StoredRevocations(this.options)
-  readonly tasks: TaskRegistry = withBuiltIns(
-    this.options.app.tasks,
-    () => this.#deps,
-    (name) => this.durable?.findTask(name) ?? null,
-  )
+  readonly tasks: TaskRegistry = this.options.app.settler
+    ? this.options.app.tasks
+    : withBuiltIns(
+        this.options.app.tasks,
+        () => this.#deps,
+        (name) => this.durable?.findTask(name) ?? null,
+      )
   readonly rates = new RateLimits()
   readonly stamps = new RevokedStamps()
   /** Remote control sets these by the name of a task. They hold for later runs whose call sets none. */
@@ -253,7 +255,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       return this.#refuseCall(delivery, call, 'expired')
     const task = this.tasks.find(call.task)
     if (this.durable?.awaitsOtherCode(task, call, delivery)) return this.#leave(this.durable, delivery, call)
-    if (task === null) return this.#refuseCall(delivery, call, 'unknown')
+    if (task === null || this.options.app.settler?.accepts(delivery) === false)
+      return this.#refuseCall(delivery, call, 'unknown')
     const received = this.held.hold(delivery, call, task, key)
     // A stored call has been through all of the following before.
     if (StoredCall.of(delivery) !== undefined) return this.#enqueue(received)
@@ -326,7 +329,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   #admit(received: PlainTask): void {
     const { call, task } = received
     const { events, clock } = this.options
-    if (events.isEnabled) events.send('task-received', call.id, received.describeReceipt())
+    if (events.isEnabled && task.options.sendsEvents !== false)
+      events.send('task-received', call.id, received.describeReceipt())
     const turn = this.rates.take(task, clock.now())
     if (turn.kind === 'now') return this.#enqueue(received)
     if (turn.kind === 'hold') return this.#schedule(received, turn.waitMs, () => this.#enqueue(received))

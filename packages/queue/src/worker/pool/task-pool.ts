@@ -1,9 +1,10 @@
 import type { ResultTuple, SignatureDict, SignatureOptions, TaskValue } from '@celeriac/celery'
-import type { TraceContext } from '@celeriac/core'
+import type { Delivery, TraceContext } from '@celeriac/core'
 import type { StepReply, StepRequest } from '../../durable/step-protocol.ts'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
 import type { RegisteredTask } from '../plain/app/registered-task.ts'
 import type { TaskLogger, TaskRequest } from '../plain/app/task-context.ts'
+import type { SettledEnd } from '../plain/settling/settler.ts'
 
 /** What a handler asks of the worker while it runs. */
 export interface JobHost {
@@ -18,6 +19,8 @@ export interface JobHost {
 export interface Job {
   readonly task: RegisteredTask
   readonly request: TaskRequest
+  /** A pool that runs Python tasks passes the message on as it came. */
+  readonly delivery: Delivery
   readonly host: JobHost
   /** The span of the task. A child of the pool makes it the parent of the handler's spans. */
   readonly trace?: TraceContext | undefined
@@ -30,9 +33,10 @@ export type KillReason = 'time_limit' | 'terminated' | 'handed_back'
 
 export type JobEnd =
   | HandlerOutcome
+  | SettledEnd
   /** A durable call is stored, and goes on in a later run. */
   | { readonly kind: 'waiting' }
-  | { readonly kind: 'killed'; readonly reason: KillReason }
+  | { readonly kind: 'killed'; readonly reason: KillReason; readonly signal?: number }
   /** Its process or thread ended by itself. */
   | { readonly kind: 'lost'; readonly detail: string }
 
@@ -44,7 +48,7 @@ export interface RunningJob {
   /** Resolves when the handler has returned, in a pool where it can outlive a kill. */
   readonly returned?: Promise<unknown> | undefined
   /** Aborts the handler's signal with this error; the handler may go on. */
-  abort(reason: 'soft_time_limit'): void
+  abort(reason: 'soft_time_limit', limitS?: number): void
   /** Ends exactly this job, at once. */
   kill(reason: KillReason): void
 }

@@ -44,6 +44,8 @@ export interface TaskOptions {
   readonly storeErrorsEvenIfIgnored?: boolean
   /** Store STARTED. @default false */
   readonly trackStarted?: boolean
+  /** Celery's `send_events`. @default true @internal */
+  readonly sendsEvents?: boolean
   /** @default the worker's */
   readonly isolation?: Isolation
   /** Answer a redelivered task whose result is stored without running it. @default true */

@@ -19,6 +19,8 @@ export async function failParked(delivery: Delivery, error: AppError, deps: Step
     const isPoison = error.code === 'TASK_WORKER_LOST'
     const call = isPoison ? decodeTaskCall(delivery, deps.app.codec) : callOfHeaders(delivery, error)
     if (call === null) return
+    if (deps.app.settler !== undefined)
+      return void (await deps.app.settler.report(delivery, { reason: 'parked', detail: error.message }))
     const identified = identifyReceived(call, delivery.body)
     const steps = new StepRunner(deps, identified, delivery.queue)
     const storesResult = !call.ignoreResult && deps.tasks.find(call.task)?.options.ignoreResult !== true

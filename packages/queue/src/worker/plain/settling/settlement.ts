@@ -78,6 +78,8 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
           JSON.stringify(describeReplaced(task)),
         ).steps,
       }
+    case 'settled':
+      return { outcome: end.outcome, steps: [], acknowledgement: end.acknowledgement }
     case 'waiting':
       return { outcome: 'waiting', steps: [] }
     case 'ignored':

@@ -1,0 +1,165 @@
+import { spawn, type ChildProcess } from 'node:child_process'
+import type { Socket } from 'node:net'
+import path from 'node:path'
+import { AppError, messageOf, type Delivery, type JsonObject } from '@celeriac/core'
+import { maxResultFrameBytes, RunnerSocket } from '@celeriac/python-pool'
+import { builtinAlgorithmsDir, systemClock, within, type Logger } from '@celeriac/runtime'
+import { parentFrameSchema, readFrames, writeFrame } from './frames.ts'
+import { parseManifest, refusal, type Manifest } from './manifest.ts'
+
+export interface CeleryCommand {
+  /** The interpreter of the application's environment. */
+  readonly python: string
+  /** As in `celery -A`. */
+  readonly app: string
+  /** Keyword arguments of Celery's `Worker`. The application's settings fill in the rest. */
+  readonly options: JsonObject
+  /** With this, the application prints to standard error. */
+  readonly keepsOutputClean: boolean
+}
+
+export interface ChildListener {
+  /** The child is ready for calls. The socket is paused. */
+  onConnected(socket: Socket): void
+  onExit(detail: string): void
+}
+
+/** Our package is imported from this installation, whatever version the environment has, and nothing else is. */
+const bootstrap = `
+import sys
+if sys.version_info < (3, 11):
+    sys.exit("this worker needs Python 3.11 or newer, and %s is older" % sys.executable)
+sys.path.insert(0, sys.argv[1])
+import celeriac
+del sys.path[0]
+from celeriac.celery_worker.parent import main
+main()`
+
+/** Receivers of `worker_shutdown` get this long. */
+const farewellMs = 10_000
+
+/** The Python process that has imported the application. It forks the children, and speaks for calls that have none. */
+export class CeleryParent {
+  /** Resolves with how the process has ended. */
+  readonly ended: Promise<string>
+  readonly manifest: Promise<Manifest>
+  readonly #server: RunnerSocket
+  readonly #process: ChildProcess
+  readonly #children = new Map<string, ChildListener>()
+  readonly #asked: { resolve(value: unknown): void; reject(error: Error): void }[] = []
+  #socket: Socket | undefined
+  #forks = 0
+  #stopping: Promise<void> | undefined
+
+  /** Starts the process. Await `manifest` next, and call `stop` whatever comes of it. */
+  static async start(command: CeleryCommand, logger: Logger): Promise<CeleryParent> {
+    const server = await RunnerSocket.open({
+      clock: systemClock,
+      logger,
+      onHandshake: ({ hello, socket }) => {
+        if (hello.role === 'parent') return parent.#listen(socket, logger)
+        const child = parent.#children.get(hello.child_id)
+        return child === undefined ? void socket.destroy() : child.onConnected(socket)
+      },
+    })
+    const parent: CeleryParent = new CeleryParent(command, server)
+    return parent
+  }
+
+  private constructor({ python, app, options, keepsOutputClean }: CeleryCommand, server: RunnerSocket) {
+    const setup = { app, options, socket: server.path, token: server.token, worker_pid: process.pid }
+    this.#server = server
+    this.#process = spawn(python, ['-c', bootstrap, path.resolve(builtinAlgorithmsDir(), '../..')], {
+      env: { ...process.env, CELERIAC_CELERY_SETUP: JSON.stringify(setup) },
+      stdio: ['ignore', keepsOutputClean ? 2 : 1, 2],
+      // Ctrl-C must reach only the worker, which lets the calls finish.
+      detached: true,
+    })
+    this.ended = new Promise((resolve) => {
+      this.#process.once('error', ({ message }) => resolve(`${message}; name it with --python`))
+      this.#process.once('exit', (code, signal) => resolve(signal ? `signal ${signal}` : `exit code ${code}`))
+    })
+    this.manifest = new Promise((resolve, reject) => this.#asked.push({ resolve, reject })).then(
+      parseManifest,
+    )
+    void this.ended.then(async (detail) => {
+      // Its last frame may still be on the way.
+      const socket = this.#socket
+      if (socket?.destroyed === false)
+        await within(1_000, new Promise((resolve) => socket.once('close', resolve)), systemClock)
+      socket?.destroy()
+      const error = new AppError(
+        'EXECUTOR_UNAVAILABLE',
+        `the application's Python process has ended: ${detail}`,
+      )
+      for (const { reject } of this.#asked.splice(0)) reject(error)
+      for (const id of this.#children.keys()) this.#onExit(id, 'its parent has ended')
+    })
+  }
+
+  get isAlive(): boolean {
+    return this.#socket?.writable === true
+  }
+
+  /** Rejects with EXECUTOR_UNAVAILABLE if the process has ended, or if the request has raised an error, which it logs. */
+  ask(frame: { readonly type: string } & Record<string, unknown>, delivery?: Delivery): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.#socket?.writable !== true)
+        throw new AppError('EXECUTOR_UNAVAILABLE', "the application's Python process has ended")
+      writeFrame(this.#socket, frame, delivery)
+      this.#asked.push({ resolve, reject })
+    })
+  }
+
+  /** Resolves with the child's process id, or with 0 if there is none. The listener hears of its exit in either case. */
+  async fork(listener: ChildListener): Promise<number> {
+    const id = String(++this.#forks)
+    this.#children.set(id, listener)
+    try {
+      return Number(await this.ask({ type: 'fork', child_id: id }))
+    } catch (error) {
+      this.#onExit(id, messageOf(error))
+      return 0
+    }
+  }
+
+  /** Ends the process and its children at once. */
+  kill(): void {
+    this.#process.kill('SIGKILL')
+  }
+
+  /** Idempotent. */
+  stop(): Promise<void> {
+    return (this.#stopping ??= this.#stop())
+  }
+
+  async #stop(): Promise<void> {
+    this.#socket?.end()
+    if ((await within(farewellMs, this.ended, systemClock)) === undefined) this.kill()
+    await this.ended
+    await this.#server.close()
+  }
+
+  #listen(socket: Socket, logger: Logger): void {
+    this.#socket = socket
+    const onFrame = (given: unknown): void => {
+      const frame = parentFrameSchema.parse(given)
+      if (frame.type === 'exited') return this.#onExit(frame.child_id, frame.detail)
+      const asked = this.#asked.shift()
+      if (frame.type === 'manifest') asked?.resolve(frame.manifest)
+      else if (frame.type === 'refused') asked?.reject(refusal(frame.problems))
+      else if (frame.error === undefined) asked?.resolve(frame.value)
+      else asked?.reject(new AppError('EXECUTOR_UNAVAILABLE', `the application raised ${frame.error}`))
+    }
+    readFrames(socket, maxResultFrameBytes, onFrame, (err) => {
+      logger.error({ err }, "the application's Python process broke the protocol")
+      this.kill()
+    })
+  }
+
+  #onExit(id: string, detail: string): void {
+    const listener = this.#children.get(id)
+    this.#children.delete(id)
+    listener?.onExit(detail)
+  }
+}

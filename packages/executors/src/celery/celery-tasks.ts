@@ -1,0 +1,165 @@
+/** Turns the manifest of a Celery application into the plain tasks of a worker. */
+import {
+  checkRedisQueues,
+  delayedDeliveryBinding,
+  delayedDeliveryExchange,
+  isRedisUrl,
+} from '@celeriac/broker'
+import { defined, readTask, type MessageCodec } from '@celeriac/celery'
+import { messageOf, type Declaration, type JsonValue, type QueueSpec } from '@celeriac/core'
+import {
+  Celeriac,
+  type PlainTasksOptions,
+  type RegisteredTask,
+  type UserControlCommand,
+} from '@celeriac/queue'
+import { tasksPerSecond, unreadBody } from '@celeriac/queue/worker'
+import type { Logger } from '@celeriac/runtime'
+import type { CeleryParent } from './celery-parent.ts'
+import { CeleryPool } from './celery-pool.ts'
+import { refusal, type Manifest, type ManifestQueue, type ManifestTask } from './manifest.ts'
+
+export interface CeleryTasks {
+  readonly nodeName: string
+  /** It holds a password. */
+  readonly brokerUrl: string
+  readonly concurrency: number
+  readonly plain: PlainTasksOptions
+}
+
+/** Node.js reads these formats, but only to show and tag a call. Python decides what is accepted. */
+const readableFormats = ['application/json', 'application/x-msgpack', 'application/x-yaml']
+/** These answers need the application's own objects. */
+const forwardedCommands = ['conf', 'dump_conf', 'report']
+/** This stands for Celery's multiplier 0, which means no limit. */
+const largestMultiplier = 1_000
+
+/** @throws AppError CONFIG_INVALID, or EXECUTOR_UNAVAILABLE if Python ends before it has loaded the application */
+export async function describeCeleryTasks(
+  parent: CeleryParent,
+  prefix: string,
+  logger: Logger,
+): Promise<CeleryTasks> {
+  const manifest = await parent.manifest
+  const { broker_url: broker } = manifest
+  checkManifest(manifest, prefix)
+  for (const warning of manifest.warnings) logger.warn(warning)
+  const isRedis = isRedisUrl(broker)
+  const declarations = new Map(
+    manifest.queues.map((queue) => [queue.name, declareQueue(queue, isRedis, prefix)]),
+  )
+  if (isRedis) checkRedisQueues(manifest.consumed.flatMap((name) => declarations.get(name) ?? []))
+  const base = await new Celeriac({
+    broker,
+    prefix,
+    logger,
+    backend: 'disabled://',
+    defaultQueue: manifest.default_queue,
+    delayQueueType: manifest.delay_queue_type,
+    history: manifest.history,
+    accept: ['json', ...readableFormats.filter((format) => manifest.accept.includes(format))],
+    ...defined({ limitStore: manifest.limit_store, keyPrefix: manifest.key_prefix }),
+  }).forWorker()
+  const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
+  const pool = new CeleryPool(parent, manifest, logger)
+  const forward =
+    (method: string): UserControlCommand =>
+    async (given) =>
+      (await parent.ask({ type: 'control', method, arguments: given })) as JsonValue
+  return {
+    nodeName: manifest.hostname,
+    brokerUrl: broker,
+    concurrency: manifest.concurrency,
+    plain: {
+      app: {
+        ...base,
+        tasks: { find: (name) => tasks.get(name) ?? null, names: () => [...tasks.keys()].toSorted() },
+        codec: toleratingCodec(base.codec),
+        settler: pool,
+        queueDeclarations: declarations,
+        listQueues: () => [...declarations.keys()],
+        controlCommands: new Map(forwardedCommands.map((method) => [method, forward(method)])),
+      },
+      queues: manifest.consumed,
+      isolation: 'process',
+      pools: [pool],
+      prefetchMultiplier: manifest.prefetch_multiplier || largestMultiplier,
+      timeLimit: manifest.time_limit,
+      softTimeLimit: manifest.soft_time_limit,
+      sendsEvents: manifest.sends_events,
+    },
+  }
+}
+
+function checkManifest(manifest: Manifest, prefix: string): void {
+  const problems: string[] = []
+  for (const [setting, expected] of [
+    ['control_exchange', `${prefix}celery`],
+    ['event_exchange', `${prefix}celeryev`],
+  ] as const)
+    if (manifest[setting] !== expected)
+      problems.push(`the setting ${setting} must be ${expected}, which follows from --queue-prefix`)
+  for (const { name, parameters, celeriac, options } of manifest.tasks) {
+    for (const tag of celeriac.tags ?? [])
+      if (!parameters.includes(tag)) problems.push(`the tag ${tag} is not a parameter of the task ${name}`)
+    try {
+      tasksPerSecond(options.rateLimit)
+    } catch (error) {
+      problems.push(`the rate_limit of the task ${name} is invalid: ${messageOf(error)}`)
+    }
+  }
+  if (problems.length > 0) throw refusal(problems)
+}
+
+function registerTask({ name, parameters, celeriac: { tags }, options }: ManifestTask): RegisteredTask {
+  const listTags = (args: Readonly<Record<string, unknown>>): string[] =>
+    (tags ?? []).flatMap((tag) => {
+      const value = args[tag] as string | number | null | undefined
+      return value === undefined || value === null ? [] : [`${tag}:${value}`]
+    })
+  const task = {
+    name,
+    parameterNames: parameters,
+    isPositional: false,
+    options: { ...options, ...(tags && { tags: listTags }) },
+    run: (): never => {
+      throw new TypeError('a Python task runs only in its pool')
+    },
+  }
+  return task
+}
+
+/** The arguments are kombu's, so that Python's callers and workers can declare the queue too. */
+function declareQueue(queue: ManifestQueue, isRedis: boolean, prefix: string): Declaration {
+  const { name, bindings, arguments: given } = queue
+  const type = given['x-queue-type'] === 'quorum' ? 'quorum' : 'classic'
+  const spec: QueueSpec = { name, type, arguments: given, ...(queue.auto_delete && { isAutoDelete: true }) }
+  // With quorum queues, Python's callers delay a call themselves, under its routing key.
+  const delayed = isRedis || type !== 'quorum' ? [] : bindings.filter((each) => each.type === 'topic')
+  const delivery = { name: delayedDeliveryExchange(prefix), type: 'topic', isDurable: true } as const
+  return {
+    queues: [spec],
+    exchanges: [
+      ...bindings.map((each) => ({ name: each.exchange, type: each.type, isDurable: each.durable })),
+      ...(delayed.length > 0 ? [delivery] : []),
+    ],
+    bindings: [
+      ...bindings.map(({ exchange, key }) => ({ exchange, routingKey: key, queue: name })),
+      ...delayed.map(({ key }) => delayedDeliveryBinding(name, { prefix, routingKey: key })),
+    ],
+  }
+}
+
+/** A body that Node.js cannot read, such as a pickle, is no fault: Python gets the bytes as they came. */
+const toleratingCodec = (codec: MessageCodec): MessageCodec => ({
+  ...codec,
+  decodeBody(delivery) {
+    try {
+      const body = codec.decodeBody(delivery)
+      readTask(delivery, body)
+      return body
+    } catch {
+      return unreadBody
+    }
+  },
+})

@@ -1,0 +1,2 @@
+export { CeleryParent, type CeleryCommand } from './celery-parent.ts'
+export { describeCeleryTasks, type CeleryTasks } from './celery-tasks.ts'

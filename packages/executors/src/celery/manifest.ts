@@ -1,0 +1,83 @@
+/** What the Python parent says about its application. `celeriac/celery_worker/manifest.py` writes it. */
+import { AppError } from '@celeriac/core'
+import { z } from 'zod'
+
+const seconds = z.number().positive().nullable()
+const history = z.object({ sample: z.union([z.int(), z.literal('all')]), redact: z.array(z.string()) })
+
+const queueSchema = z.object({
+  name: z.string(),
+  arguments: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])),
+  auto_delete: z.boolean(),
+  bindings: z.array(
+    z.object({
+      exchange: z.string(),
+      type: z.enum(['direct', 'topic', 'fanout']),
+      durable: z.boolean(),
+      key: z.string(),
+    }),
+  ),
+})
+
+const taskSchema = z.object({
+  name: z.string(),
+  /** The names of the positional parameters, without `self`. */
+  parameters: z.array(z.string()),
+  /** The task's option `celeriac`, which stock Celery ignores. */
+  celeriac: z.strictObject({ tags: z.array(z.string()).optional() }),
+  options: z.object({
+    acksLate: z.boolean(),
+    rejectOnWorkerLost: z.boolean(),
+    timeLimit: seconds,
+    softTimeLimit: seconds,
+    rateLimit: z.union([z.string(), z.number()]).nullable(),
+    sendsEvents: z.boolean(),
+    sensitive: z.boolean(),
+    history: z.union([z.literal(false), history]),
+  }),
+})
+
+const manifestSchema = z.object({
+  hostname: z.string(),
+  /** It holds a password, and so does `limit_store`. */
+  broker_url: z.string(),
+  limit_store: z.string().nullable(),
+  key_prefix: z.string().nullable(),
+  control_exchange: z.string(),
+  event_exchange: z.string(),
+  delay_queue_type: z.enum(['classic', 'quorum']),
+  default_queue: z.string(),
+  queues: z.array(queueSchema),
+  consumed: z.array(z.string()),
+  /** Content types. */
+  accept: z.array(z.string()),
+  concurrency: z.int().positive(),
+  prefetch_multiplier: z.int().nonnegative(),
+  time_limit: seconds,
+  soft_time_limit: seconds,
+  start_timeout: seconds,
+  sends_events: z.boolean(),
+  history,
+  tasks: z.array(taskSchema),
+  warnings: z.array(z.string()),
+})
+
+export type Manifest = z.output<typeof manifestSchema>
+export type ManifestQueue = z.output<typeof queueSchema>
+export type ManifestTask = z.output<typeof taskSchema>
+
+export const refusal = (problems: readonly string[]): AppError =>
+  new AppError('CONFIG_INVALID', `this worker cannot run the Celery application: ${problems.join('; ')}`)
+
+/** @throws AppError CONFIG_INVALID, which names each task or queue that has an invalid option */
+export function parseManifest(given: unknown): Manifest {
+  const parsed = manifestSchema.safeParse(given)
+  if (parsed.success) return parsed.data
+  const lists = given as Record<PropertyKey, Record<PropertyKey, { name?: string } | undefined> | undefined>
+  throw refusal(
+    parsed.error.issues.map(({ path: [list = '', index = '', ...rest], message }) => {
+      const place = [list, lists[list]?.[index]?.name ?? index, ...rest].filter((part) => part !== '')
+      return `${place.join('.')}: ${message}`
+    }),
+  )
+}

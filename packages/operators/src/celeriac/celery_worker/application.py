@@ -1,0 +1,129 @@
+"""Loads an application as `celery worker` does, and refuses by name what this worker cannot do."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from celery import Celery, signals
+from celery.app.defaults import DEFAULTS
+from celery.app.utils import find_app
+from celery.exceptions import ImproperlyConfigured, SecurityError
+from celery.utils.imports import qualname
+from celery.utils.nodenames import default_nodename, host_format
+from celery.worker.control import Panel
+
+from ..history.calls import add_nesting_header
+from ..history.policies import Policies
+from ..history.sensitive_calls import SensitiveCalls
+from .link import Frame
+
+# Each of these must keep its default.
+REFUSED_SETTINGS = {
+    "worker_consumer": "this worker has its own consumer",
+    "worker_autoscaler": "this worker has its own autoscaler",
+    "worker_agent": "this worker has no agent",
+    "worker_pool_start_method": "children are always forked",
+    "worker_enable_remote_control": "this worker always obeys remote control",
+    "security_key": "Celery's signed messages are not supported",
+    "broker_transport": "name the transport in broker_url",
+    **{f"broker_{part}": "put it into broker_url" for part in ("host", "port", "user", "password", "vhost")},
+}
+_RECONNECTS = "this worker always reconnects, and needs its broker at the start"
+IGNORED_SETTINGS = {
+    "worker_state_db": "revocations are stored in Redis or in celeriac_limit_store",
+    "worker_pool_restarts": "restart the worker instead",
+    "worker_eta_task_limit": "delayed calls wait in the broker",
+    "worker_disable_prefetch": "one call per child is prefetched",
+    "worker_soft_shutdown_timeout": "use --drain-timeout-s",
+    "worker_cancel_long_running_tasks_on_connection_loss": "a running call goes on, and its redelivery joins it",
+    "worker_lost_wait": "a lost child is noticed at once",
+    "event_serializer": "events are sent as JSON",
+    "broker_failover_strategy": "the URLs are tried in turn",
+    "broker_heartbeat": "use --amqp-heartbeat-s",
+    "broker_connection_retry": _RECONNECTS,
+    "broker_connection_max_retries": _RECONNECTS,
+}
+UNSENT_SIGNALS = ("heartbeat_sent",)
+
+
+class Refusal(Exception):
+    """Its arguments are the problems, one sentence each."""
+
+
+def load_worker(setup: Frame) -> Any:
+    """Builds Celery's own worker, which sends the signals of a start, but starts neither its pool nor its consumer."""
+    app = find_app(setup["app"])
+    if not isinstance(app, Celery):
+        raise Refusal("it is not a Celery application")
+
+    class Worker(app.Worker):  # type: ignore[misc, name-defined]
+        def on_init_blueprint(self) -> None:
+            # Receivers of `worker_init` have had their say, and no bootstep exists yet.
+            steps = app.steps["consumer"]
+            # Node.js records the calls, so the history's plugin must not.
+            steps -= {step for step in steps if step.__module__.startswith("celeriac.history")}
+            problems = list(_find_problems(self))
+            if problems:
+                raise Refusal(*problems)
+            super().on_init_blueprint()
+
+        def install_platform_tweaks(self, worker: Any) -> None:
+            """Node.js handles the signals of the process."""
+            if app.IS_macOS:
+                self.macOS_proxy_detection_workaround()
+
+    options = setup["options"]
+    if options.get("pool_cls", "prefork") not in ("prefork", "processes"):
+        raise Refusal(f"the pool {options['pool_cls']} is not supported; leave out --pool")
+    hostname = host_format(default_nodename(options.pop("hostname", None)))
+    try:
+        worker = Worker(hostname=hostname, use_eventloop=False, quiet=True, **options)
+    except (ImproperlyConfigured, SecurityError) as error:
+        raise Refusal(" ".join(str(error).split())) from error
+    worker.on_start()
+    worker.celeriac_policies = _prepare_history(app)
+    return worker
+
+
+def _prepare_history(app: Any) -> Policies:
+    if hasattr(app, "celeriac_policies"):
+        return app.celeriac_policies  # type: ignore[no-any-return]
+    policies = Policies(app, 100, ())
+    # Without this header, a replacement could be taken for a second delivery of the call that it replaces.
+    signals.before_task_publish.connect(add_nesting_header)
+    if any(policies.find(name).is_sensitive for name in app.tasks):
+        SensitiveCalls(app, policies).connect()
+    return policies
+
+
+def _find_problems(worker: Any) -> Iterator[str]:
+    app = worker.app
+    if worker.pool_cls.__module__ != "celery.concurrency.prefork":
+        yield f"the pool {qualname(worker.pool_cls)} is not supported; remove worker_pool"
+    for step in sorted(map(qualname, app.steps["worker"] | app.steps["consumer"])):
+        yield f"the bootstep {step} cannot run; move its work to a receiver of worker_ready"
+    for name, command in sorted(Panel.data.items()):
+        if not command.__module__.startswith("celery."):
+            yield f"the control command {name} is not supported"
+    for name, task in sorted(app.tasks.items()):
+        if task.Strategy != "celery.worker.strategy:default":
+            yield f"the Strategy of the task {name} is not supported; use a Request class"
+    for name, advice in _list_changed(app, REFUSED_SETTINGS):
+        yield f"the setting {name} is not supported: {advice}"
+    if app.conf.task_protocol == 1 and app.conf.task_serializer != "json":
+        yield "task_protocol 1 is supported only with the serializer json"
+
+
+def list_warnings(app: Any) -> Iterator[str]:
+    for name, advice in _list_changed(app, IGNORED_SETTINGS):
+        yield f"the setting {name} has no effect on this worker: {advice}"
+    for name in UNSENT_SIGNALS:
+        if getattr(signals, name).receivers:
+            yield f"the signal {name} has a receiver, but this worker never sends it"
+
+
+def _list_changed(app: Any, settings: dict[str, str]) -> Iterator[tuple[str, str]]:
+    for name, advice in settings.items():
+        if name in DEFAULTS and app.conf.get(name) != DEFAULTS[name]:
+            yield name, advice

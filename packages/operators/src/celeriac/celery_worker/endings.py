@@ -1,0 +1,115 @@
+"""Describes the end of a call to Node.js: its outcome, its acknowledgement, its events, and masked text for the history."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from billiard.einfo import ExceptionInfo, ExceptionWithTraceback
+from celery.exceptions import Ignore, Reject, Retry, TaskRevokedError
+from celery.utils.serialization import get_pickled_exception
+
+from ..history.display import CallDisplay
+from ..history.find_secrets import Call
+from ..history.policies import Policies
+from ..history.records import cut_middle, logger
+from .link import Frame
+
+
+def unwrap_error(info: Any) -> Any:
+    """Celery's callbacks expect the error as it is after its trip from a prefork child."""
+    if isinstance(info.exception, ExceptionWithTraceback):
+        info.exception = info.exception.exc
+    return info
+
+
+def capture_error(error: Exception) -> Any:
+    try:
+        raise error
+    except Exception:
+        return unwrap_error(ExceptionInfo())
+
+
+class Ending:
+    acknowledgement: str | None = None
+    error: Any = None  # billiard's ExceptionInfo
+    result: str | None = None  # Celery's repr of it
+
+    def __init__(self, policies: Policies, *, is_unread: bool) -> None:
+        """With `is_unread`, Node.js cannot read the body, and so cannot show the arguments."""
+        self._policies = policies
+        self._is_unread = is_unread
+        self._request: Any = None
+        self._reason: str | None = None
+        self._events: list[tuple[str, Frame]] = []
+
+    def note_call(self, request: Any) -> None:
+        self._request = request
+
+    def refuse(self, reason: str, error: Exception) -> Any:
+        """Notes an error that the worker has made, and gives it in the form that a request takes."""
+        self._reason = reason
+        self.error = capture_error(error)
+        return self.error
+
+    def add_event(self, kind: str, fields: Frame) -> None:
+        # Node.js has sent this one when the call began.
+        if kind != "task-started":
+            plain = {name: _to_json(value) for name, value in fields.items() if name != "uuid"}
+            self._events.append((kind, plain))
+
+    def describe(self) -> Frame:
+        error = None if self.error is None else get_pickled_exception(self.error.exception)
+        outcome = self._find_outcome(error)
+        try:
+            shown = self._show(None if outcome in ("succeeded", "ignored", "replaced") else error)
+        except Exception:
+            logger.exception("the end of a task cannot be shown in the history")
+            shown = {}
+        return {
+            "outcome": outcome,
+            "acknowledgement": self.acknowledgement or "ack",
+            "reason": self._reason,
+            "events": self._events,
+            "shown": shown,
+        }
+
+    def _find_outcome(self, error: BaseException | None) -> str:
+        if self.acknowledgement == "requeue":
+            return "rejected" if isinstance(error, Reject) else "returned"
+        if error is None:
+            return "succeeded"
+        if self._reason == "worker_lost":
+            # Celery 5.7 can retry such a call, or find that it has stored its result.
+            kinds = [kind.removeprefix("task-") for kind, _ in self._events]
+            return next((kind for kind in kinds if kind in ("retried", "succeeded")), "failed")
+        if isinstance(error, TaskRevokedError) and self._reason is not None:
+            return "revoked"
+        if isinstance(error, Ignore):
+            return "replaced" if error.args == ("Replaced by new task",) else "ignored"
+        if isinstance(error, Reject) or self._reason == "malformed":
+            return "rejected"
+        return "retried" if isinstance(error, Retry) else "failed"
+
+    def _show(self, error: BaseException | None) -> Frame:
+        request = self._request
+        if request is None:
+            # The error of a decoder may quote the body, and nothing can mask that.
+            message = "the message cannot be read" if self._reason == "malformed" else str(error)
+            return {"exception_type": type(error).__name__, "exception_message": message}
+        if error is None and self.result == "None" and not self._is_unread:
+            return {"result": "None"}
+        headers = {name: value for name, value in request.request_dict.items() if name not in ("args", "kwargs")}
+        payload = request.message.payload
+        call = Call(headers, request.args, request.kwargs, None if isinstance(payload, dict) else payload[2])
+        display = CallDisplay(call, self._policies.find(request.type), self._policies)
+        shown = display.describe_arguments() if self._is_unread else {}
+        if error is None:
+            return shown if self.result is None else {**shown, **display.describe_result(self.result)}
+        cause = (error.exc or error) if isinstance(error, Retry) else error
+        is_own = self._reason is not None
+        return {**shown, **display.describe_failure(cause, None if is_own else self.error.traceback, is_own=is_own)}
+
+
+def _to_json(value: object) -> object:
+    """Texts are cut, because an error of any size must fit into a frame."""
+    return value if value is None or isinstance(value, (bool, int, float)) else cut_middle(str(value))

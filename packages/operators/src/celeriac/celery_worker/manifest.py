@@ -1,0 +1,144 @@
+"""Describes the application to Node.js. `manifest.ts` has the schema."""
+
+from __future__ import annotations
+
+import math
+import ssl
+from collections.abc import Iterator
+from typing import Any
+from urllib.parse import urlencode
+
+from kombu.serialization import prepare_accept_content
+from kombu.transport.base import to_rabbitmq_queue_arguments
+
+from .application import Refusal, list_warnings
+from .link import Frame
+
+_AMQP_SCHEMES = {"amqp": "amqp", "pyamqp": "amqp", "librabbitmq": "amqp", "amqps": "amqps"}
+_REDIS_SCHEMES = ("redis", "rediss", "redis+socket", "sentinel")
+# These transport options tune only how Python publishes, where they still apply.
+_PUBLISHING_OPTIONS = ("max_retries", "interval_", "confirm_publish", "connect_retries_timeout", "retry_policy")
+_QUEUE_LIMITS = ("expires", "message_ttl", "max_length", "max_length_bytes", "max_priority")
+
+
+def describe_worker(worker: Any) -> Frame:
+    app, conf = worker.app, worker.app.conf
+    broker_url = _find_broker_url(conf)
+    is_amqp = broker_url.startswith("amqp")
+    consumed = app.amqp.queues.consume_from
+    problems = [problem for queue in consumed.values() for problem in _check_queue(queue, is_amqp)]
+    if problems:
+        raise Refusal(*problems)
+    queues = [queue for queue in {**app.amqp.queues, **consumed}.values() if not any(_check_queue(queue, is_amqp))]
+    undeclared = worker.celeriac_policies.undeclared
+    backend = conf.result_backend
+    # Parameters of the backend's URL are meant for Python's client.
+    has_store = is_amqp and isinstance(backend, str) and backend.startswith("redis://") and "?" not in backend
+    return {
+        "hostname": worker.hostname,
+        "broker_url": broker_url,
+        "limit_store": conf.get("celeriac_limit_store") or (backend if has_store else None),
+        "key_prefix": conf.result_backend_transport_options.get("global_keyprefix") if has_store else None,
+        "control_exchange": conf.control_exchange,
+        "event_exchange": conf.event_exchange,
+        "delay_queue_type": conf.broker_native_delayed_delivery_queue_type,
+        "default_queue": conf.task_default_queue,
+        "queues": [_describe_queue(queue, is_amqp) for queue in queues],
+        "consumed": list(consumed),
+        "accept": sorted(prepare_accept_content(conf.accept_content)),
+        "concurrency": worker.concurrency,
+        "prefetch_multiplier": 1 if conf.get("worker_disable_prefetch") else worker.prefetch_multiplier,
+        "time_limit": worker.time_limit or None,
+        "soft_time_limit": worker.soft_time_limit or None,
+        "start_timeout": conf.worker_proc_alive_timeout,
+        "sends_events": bool(worker.task_events),
+        "history": _describe_history(undeclared),
+        "tasks": [_describe_task(task, worker) for task in app.tasks.values()],
+        "warnings": list(list_warnings(app)),
+    }
+
+
+def _describe_task(task: Any, worker: Any) -> Frame:
+    policy = worker.celeriac_policies.find(task.name)
+    return {
+        "name": task.name,
+        "parameters": policy.parameter_names,
+        "celeriac": getattr(task, "celeriac", None) or {},
+        "options": {
+            "acksLate": bool(task.acks_late),
+            "rejectOnWorkerLost": bool(task.reject_on_worker_lost),
+            "timeLimit": task.time_limit or None,
+            "softTimeLimit": task.soft_time_limit or None,
+            "rateLimit": None if worker.disable_rate_limits else task.rate_limit or None,
+            "sendsEvents": bool(task.send_events),
+            "sensitive": policy.is_sensitive,
+            "history": policy.is_recorded and _describe_history(policy),
+        },
+    }
+
+
+def _describe_history(policy: Any) -> Frame:
+    return {"sample": "all" if policy.per_second == math.inf else policy.per_second, "redact": sorted(policy.redact)}
+
+
+def _find_broker_url(conf: Any) -> str:
+    """Gives the broker in Celeriac's form, which has the transport options in the URL."""
+    given = conf.broker_read_url or "amqp://"
+    urls = [url.strip() for url in (given.split(";") if isinstance(given, str) else given)]
+    return ";".join(_add_options(url, conf) for url in urls if url)
+
+
+def _add_options(url: str, conf: Any) -> str:
+    scheme, _, rest = url.partition("://")
+    tls = conf.broker_use_ssl
+    options = {
+        name: f"CERT_{ssl.VerifyMode(value).name[5:]}"
+        if name.endswith("cert_reqs") and isinstance(value, int)
+        else value
+        for name, value in (tls if isinstance(tls, dict) else {}).items()
+    }
+    if scheme in _AMQP_SCHEMES:
+        scheme = "amqps" if tls else _AMQP_SCHEMES[scheme]
+        options["login_method"] = conf.broker_login_method
+    elif scheme in _REDIS_SCHEMES:
+        scheme = "rediss" if tls and scheme == "redis" else scheme
+        for name, value in conf.broker_transport_options.items():
+            if name == "sentinel_kwargs":
+                options.update({f"sentinel_{key}": value.get(key) for key in ("username", "password", "ssl")})
+            elif not name.startswith(_PUBLISHING_OPTIONS):
+                options[name] = ",".join(map(str, value)) if name == "priority_steps" else value
+    else:
+        # Text without a scheme may be a password.
+        raise Refusal(f"the broker {scheme if rest or '://' in url else 'URL'} is not supported; use RabbitMQ or Redis")
+    query = urlencode({name: value for name, value in options.items() if value is not None})
+    return f"{scheme}://{rest}" + (query and ("&" if "?" in rest else "?") + query)
+
+
+def _list_bindings(queue: Any) -> list[tuple[Any, str]]:
+    pairs = [(queue.exchange, queue.routing_key), *((each.exchange, each.routing_key) for each in queue.bindings)]
+    return [(exchange, key or "") for exchange, key in pairs if exchange is not None and exchange.name]
+
+
+def _check_queue(queue: Any, is_amqp: bool) -> Iterator[str]:
+    for option in ("exclusive", "no_ack", "consumer_arguments", "binding_arguments"):
+        if getattr(queue, option):
+            yield f"the option {option} of the queue {queue.name} is not supported"
+    if is_amqp and not queue.durable:
+        yield f"the queue {queue.name} is not durable, which is not supported"
+    for exchange, _ in _list_bindings(queue):
+        if exchange.type not in ("direct", "topic", "fanout") or exchange.arguments or exchange.auto_delete:
+            yield f"the exchange {exchange.name} must be direct, topic or fanout, without arguments or auto_delete"
+
+
+def _describe_queue(queue: Any, is_amqp: bool) -> Frame:
+    """kombu ignores a queue's arguments on Redis."""
+    limits = {name: getattr(queue, name) for name in _QUEUE_LIMITS}
+    return {
+        "name": queue.name,
+        "arguments": to_rabbitmq_queue_arguments(queue.queue_arguments or {}, **limits) if is_amqp else {},
+        "auto_delete": is_amqp and bool(queue.auto_delete),
+        "bindings": [
+            {"exchange": exchange.name, "type": exchange.type, "durable": bool(exchange.durable), "key": key}
+            for exchange, key in _list_bindings(queue)
+        ],
+    }

@@ -1,0 +1,56 @@
+/** Python tasks are settled by Celery's own code. The worker then only acknowledges, counts and records them. */
+import type { TaskCall, TaskValue } from '@celeriac/celery'
+import type { HistoryRecord } from '@celeriac/contracts/messages'
+import type { Delivery, Instant, JsonObject, JsonValue } from '@celeriac/core'
+import type { Acknowledgement } from '../../delivery/received-task.ts'
+import type { TaskOutcome } from '../metrics.ts'
+
+/** The result is stored, and what follows the call is published. */
+export interface SettledEnd {
+  readonly kind: 'settled'
+  readonly outcome: TaskOutcome
+  readonly acknowledgement: Acknowledgement
+  /** Why the worker ended the call, in the history's words. */
+  readonly reason: string | null
+  readonly events: readonly (readonly [type: string, fields: JsonObject])[]
+  /** These texts are masked already. */
+  readonly shown: Pick<
+    HistoryRecord,
+    'args' | 'kwargs' | 'result' | 'exception_type' | 'exception_message' | 'traceback'
+  >
+}
+
+/** What has happened to a call whose own process cannot tell anyone. */
+export interface UntoldEnd {
+  readonly reason:
+    | 'revoked'
+    | 'expired'
+    | 'unknown'
+    | 'terminated'
+    | 'time_limit'
+    | 'soft_time_limit'
+    | 'worker_lost'
+    | 'parked'
+  /** The limit in seconds, the signal, or a description. */
+  readonly detail?: string | number | null | undefined
+  readonly startedAt?: Instant | null
+  readonly pid?: number
+  readonly isAcknowledged?: boolean
+  readonly isUnread?: boolean
+}
+
+export interface Settler {
+  /** A message in a format that the application does not accept is reported as `unknown`, and never starts. */
+  accepts(delivery: Delivery): boolean
+  /** Tells the result backend, the errbacks and the chord. Never rejects. */
+  report(delivery: Delivery, end: UntoldEnd): Promise<SettledEnd>
+  /** Is called before the worker obeys a revocation. `signal` is the one that the command names for terminating. */
+  noteRevocation(unstartedIds: readonly string[], signal: JsonValue | undefined): void
+}
+
+const unreadArguments = Object.freeze({})
+
+/** A codec gives this for a body that only the settler can read. */
+export const unreadBody: TaskValue = [[], unreadArguments, null]
+
+export const isUnread = ({ kwargs }: Pick<TaskCall, 'kwargs'>): boolean => kwargs === unreadArguments

@@ -1,0 +1,85 @@
+import { execFile } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { useTestRedis } from '@celeriac/testkit'
+import { expect } from 'vitest'
+import { cliPath } from '../../support/processes.ts'
+import { ownNames, python, type BrokerKind } from '../stock-celery.ts'
+
+export interface Play {
+  readonly broker: BrokerKind
+  readonly isLong?: boolean
+  readonly withDjango?: boolean
+  readonly plays?: 'recycling'
+  readonly flags?: readonly string[]
+  readonly conf?: object
+}
+
+/** What `drive.py` has seen. */
+export interface Report {
+  readonly calls: Record<string, { state: string; result: string; signals: string[]; events: string[] }>
+  readonly worker: readonly unknown[]
+  readonly processes?: object
+}
+
+export const ourWorker = [process.execPath, cliPath, 'worker', '-A', 'shop', '--http-port', '0']
+const prefork = [python, '-m', 'celery', '-A', 'shop', 'worker', '--without-gossip', '--without-mingle']
+
+/** Gives the environment in which `shop.py` uses names of its own. */
+export async function openShop({
+  broker,
+  isLong = false,
+  withDjango = false,
+  flags = ['-c', '2'],
+  ...rest
+}: Play) {
+  const [names, redis] = [await ownNames(['urgent'], broker), await useTestRedis()]
+  const folder = await mkdtemp(join(tmpdir(), 'celeriac-shop-'))
+  const setup = {
+    ...rest,
+    folder,
+    flags,
+    is_long: isLong,
+    prefix: names.prefix,
+    broker: names.env['CELERIAC_TEST_PYTHON_BROKER_URL'] ?? names.broker,
+    transport: JSON.parse(names.env['CELERIAC_TEST_TRANSPORT'] ?? '{}') as object,
+    backend: withDjango ? 'django-db' : redis.url,
+    key_prefix: redis.keyPrefix,
+  }
+  const env = {
+    ...process.env,
+    C_FORCE_ROOT: '1',
+    SHOP_SETUP: JSON.stringify(setup),
+    CELERIAC_PYTHON: python,
+    CELERIAC_QUEUE_PREFIX: names.prefix,
+    CELERIAC_DATA_DIR: join(folder, 'data'),
+    ...(withDjango && { DJANGO_SETTINGS_MODULE: 'shop_settings' }),
+  }
+  const close = async (): Promise<void> => {
+    await names.close()
+    await redis.close()
+    await rm(folder, { recursive: true, force: true })
+  }
+  return { env, names, folder, close }
+}
+
+async function drive(command: readonly string[], play: Play): Promise<Report> {
+  const { env, close } = await openShop(play)
+  try {
+    const options = { cwd: import.meta.dirname, env, maxBuffer: 2 ** 26 }
+    const { stdout } = await promisify(execFile)(python, ['drive.py', ...command], options)
+    return JSON.parse(stdout) as Report
+  } finally {
+    await close()
+  }
+}
+
+/** Plays the same calls on Celery's prefork worker and on ours, and expects the same of both. */
+export async function compareWithPrefork(play: Play): Promise<Report> {
+  const [theirs, ours] = [drive(prefork, play), drive(ourWorker, play)]
+  await Promise.allSettled([theirs, ours])
+  expect(await ours).toEqual(await theirs)
+  return ours
+}
