@@ -17,8 +17,9 @@ Runs the integration tests of a checkout of github.com/celery/celery against a w
   --broker rabbitmq|redis     broker of the tests (default: rabbitmq)
   --backend redis|rpc         result backend of the tests (default: redis)
   --subset A,B,C,D,E,rest|all subsets to run (default: A,B,C,D,E); test/interop/celery-suite/subsets.json lists them
-  --worker celeriac|python    the worker under test; python is Celery's own, in a process beside the tests, for
-                              comparison (default: celeriac)
+  --worker celeriac|python|app
+                              the worker under test: ours with the tasks in TypeScript, Celery's own for comparison, or
+                              ours with Celery's Python tasks (default: celeriac)
   --pool inline|thread|child  where our worker runs the tasks (default: inline)
   -k EXPRESSION               further selection, as pytest has it
   --no-build                  do not compile first
@@ -120,6 +121,10 @@ function workerCommand() {
     return [python, '-m', 'celery', '-A', 'reference_app', 'worker', '-n', '{nodename}', '-c', '1', ...quiet]
   }
   const celeriac = [process.execPath, join(root, 'apps', 'cli', 'bin', 'celeriac.mjs'), 'worker']
+  if (values.worker === 'app') {
+    const place = ['--python', python, '--data-dir', join(run, 'data'), '--http-port', '0']
+    return [...celeriac, '-A', 'reference_app', '-n', '{nodename}', '-c', '1', ...place]
+  }
   const tasks = [
     '--import',
     join(suite, 'dist', 'tasks.js'),
@@ -169,7 +174,7 @@ function readArguments() {
   if (!['rabbitmq', 'redis'].includes(given.broker)) fail('--broker takes rabbitmq or redis')
   if (!['redis', 'rpc'].includes(given.backend)) fail('--backend takes redis or rpc')
   if (!['inline', 'thread', 'child'].includes(given.pool)) fail('--pool takes inline, thread or child')
-  if (!['celeriac', 'python'].includes(given.worker)) fail('--worker takes celeriac or python')
+  if (!['celeriac', 'python', 'app'].includes(given.worker)) fail('--worker takes celeriac, python or app')
   const known = [...Object.keys(subsets), 'rest']
   const subset = given.subset === 'all' ? known : given.subset.split(',')
   const unknown = subset.find((name) => !known.includes(name))

@@ -1,22 +1,13 @@
 /** `celeriac worker -A`: the worker of plain tasks, with the processes of a Celery application as its pool. */
 import { buildTopology, createBroker } from '@celeriac/broker'
-import { AppError, type JsonObject } from '@celeriac/core'
-import { CeleryParent, describeCeleryTasks } from '@celeriac/executors/celery'
-import { rememberSecrets } from '@celeriac/runtime/config'
+import { AppError } from '@celeriac/core'
+import { CeleryParent, describeCeleryTasks, type CeleryCommand } from '@celeriac/executors/celery'
 import { requireOperatorSystem } from '@celeriac/runtime/system'
 import path from 'node:path'
 import { checkQueueConcurrency } from './plain-tasks.ts'
 import { startOnOwnBroker, type DistributedOptions, type RunningWorker } from './start-worker.ts'
 import type { ConfigWithOptionalBroker } from './worker-broker.ts'
 import { workerTopology } from './worker-queues.ts'
-
-export interface CeleryWorkerOptions extends DistributedOptions {
-  /** As in `celery -A`. */
-  readonly app: string
-  /** Keyword arguments of Celery's `Worker`, from the flags that were given. */
-  readonly celeryOptions: JsonObject
-  readonly keepsOutputClean: boolean
-}
 
 /** The application's environment is the one that the command was installed in, or else the active one. */
 function chooseAppPython(given: string | null, env = process.env): string {
@@ -27,23 +18,17 @@ function chooseAppPython(given: string | null, env = process.env): string {
 /** Rejects with CONFIG_INVALID, EXECUTOR_UNAVAILABLE or BROKER_UNAVAILABLE. So does `stop`, if Python has ended by itself. */
 export async function startCeleryWorker(
   config: ConfigWithOptionalBroker,
-  { app, celeryOptions, keepsOutputClean, ...options }: CeleryWorkerOptions,
+  command: Omit<CeleryCommand, 'python'>,
+  options: DistributedOptions,
 ): Promise<RunningWorker> {
   requireOperatorSystem('a worker for Python tasks', '')
   const { logger } = options
-  const command = { python: chooseAppPython(config.python), app, options: celeryOptions, keepsOutputClean }
-  const parent = await CeleryParent.start(command, logger)
-  let worker: RunningWorker
-  try {
-    worker = await startConsuming(parent, config, options)
-  } catch (error) {
+  const parent = await CeleryParent.start({ ...command, python: chooseAppPython(config.python) }, logger)
+  const worker = await startConsuming(parent, config, options).catch(async (error: unknown) => {
     await parent.stop()
     throw error
-  }
-  // Celery logs what a receiver raises, and the end of the process is handled below.
-  const signal = (name: string, how?: string): void =>
-    void parent.ask({ type: 'signal', name, how }).catch(() => undefined)
-  signal('worker_ready')
+  })
+  parent.tell({ type: 'signal', name: 'worker_ready' })
   let isStopping = false
   let loss: AppError | undefined
   void parent.ended.then((detail) => {
@@ -54,17 +39,15 @@ export async function startCeleryWorker(
   })
   const end = async (how: 'stop' | 'abort'): Promise<void> => {
     isStopping = true
-    signal('worker_shutting_down', how === 'stop' ? 'Warm' : 'Cold')
+    parent.tell({ type: 'signal', name: 'worker_shutting_down', how: how === 'stop' ? 'Warm' : 'Cold' })
     // An errback that hangs in the parent must not hold up an abort.
-    if (how === 'abort') setTimeout(() => parent.kill(), abortMs).unref()
+    if (how === 'abort') setTimeout(() => parent.kill(), 5_000).unref()
     await worker[how]()
     await parent.stop()
     if (loss !== undefined) throw loss
   }
   return { ...worker, stop: () => end('stop'), abort: () => end('abort') }
 }
-
-const abortMs = 5_000
 
 async function startConsuming(
   parent: CeleryParent,
@@ -74,7 +57,6 @@ async function startConsuming(
   const { logger } = options
   const { queuePrefix: prefix, autoscale } = config
   const { nodeName, brokerUrl, concurrency, plain } = await describeCeleryTasks(parent, prefix, logger)
-  rememberSecrets(listPasswords(brokerUrl))
   const topology = buildTopology({ prefix })
   const broker = createBroker({
     url: brokerUrl,
@@ -100,6 +82,3 @@ async function startConsuming(
     },
   })
 }
-
-const listPasswords = (urls: string): string[] =>
-  urls.split(';').flatMap((url) => (URL.canParse(url) && new URL(url).password) || [])

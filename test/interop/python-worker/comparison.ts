@@ -15,6 +15,8 @@ export interface Play {
   readonly plays?: 'recycling'
   readonly flags?: readonly string[]
   readonly conf?: object
+  /** An environment with another Celery, which has Sentry too. */
+  readonly otherPython?: string
 }
 
 /** What `drive.py` has seen. */
@@ -25,7 +27,7 @@ export interface Report {
 }
 
 export const ourWorker = [process.execPath, cliPath, 'worker', '-A', 'shop', '--http-port', '0']
-const prefork = [python, '-m', 'celery', '-A', 'shop', 'worker', '--without-gossip', '--without-mingle']
+export const prefork = ['-m', 'celery', '-A', 'shop', 'worker', '--without-gossip', '--without-mingle']
 
 /** Gives the environment in which `shop.py` uses names of its own. */
 export async function openShop({
@@ -52,7 +54,7 @@ export async function openShop({
     ...process.env,
     C_FORCE_ROOT: '1',
     SHOP_SETUP: JSON.stringify(setup),
-    CELERIAC_PYTHON: python,
+    CELERIAC_PYTHON: rest.otherPython ?? python,
     CELERIAC_QUEUE_PREFIX: names.prefix,
     CELERIAC_DATA_DIR: join(folder, 'data'),
     ...(withDjango && { DJANGO_SETTINGS_MODULE: 'shop_settings' }),
@@ -62,14 +64,14 @@ export async function openShop({
     await redis.close()
     await rm(folder, { recursive: true, force: true })
   }
-  return { env, names, folder, close }
+  return { env, names, redis, folder, close }
 }
 
 async function drive(command: readonly string[], play: Play): Promise<Report> {
   const { env, close } = await openShop(play)
   try {
     const options = { cwd: import.meta.dirname, env, maxBuffer: 2 ** 26 }
-    const { stdout } = await promisify(execFile)(python, ['drive.py', ...command], options)
+    const { stdout } = await promisify(execFile)(env.CELERIAC_PYTHON, ['drive.py', ...command], options)
     return JSON.parse(stdout) as Report
   } finally {
     await close()
@@ -78,7 +80,7 @@ async function drive(command: readonly string[], play: Play): Promise<Report> {
 
 /** Plays the same calls on Celery's prefork worker and on ours, and expects the same of both. */
 export async function compareWithPrefork(play: Play): Promise<Report> {
-  const [theirs, ours] = [drive(prefork, play), drive(ourWorker, play)]
+  const [theirs, ours] = [drive([play.otherPython ?? python, ...prefork], play), drive(ourWorker, play)]
   await Promise.allSettled([theirs, ours])
   expect(await ours).toEqual(await theirs)
   return ours

@@ -246,3 +246,22 @@ if "DJANGO_SETTINGS_MODULE" in os.environ:
         was_closed = connection.connection is None
         connection.cursor().execute("select 1")
         return was_closed
+
+
+if "otherPython" in SETUP:
+    import sentry_sdk
+    from sentry_sdk.transport import Transport
+
+    class Journal(Transport):
+        def capture_envelope(self, envelope):
+            event = envelope.get_event() or {}
+            task_id = event.get("tags", {}).get("celery_task_id")
+            if task_id:
+                note(
+                    task_id,
+                    "sentry",
+                    event["transaction"],
+                    event["exception"]["values"][-1]["type"],
+                )
+
+    sentry_sdk.init("http://key@localhost/1", transport=Journal)

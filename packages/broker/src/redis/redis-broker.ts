@@ -227,8 +227,9 @@ class RedisBroker implements Broker {
     return this.#openLink().run<number>(longestDelayScript, [])
   }
 
-  async endDelay(queue: string, correlationId: string): Promise<void> {
-    await this.#scanDelayed(scanDelayedScript, queue, `"correlation_id":${JSON.stringify(correlationId)}`)
+  async endDelay(queue: string, correlationId?: string): Promise<void> {
+    const text = correlationId === undefined ? '' : `"correlation_id":${JSON.stringify(correlationId)}`
+    await this.#scanDelayed(scanDelayedScript, queue, text)
   }
 
   async deleteQueue(queue: string): Promise<void> {

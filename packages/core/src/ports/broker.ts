@@ -253,8 +253,8 @@ export interface Broker {
     | undefined
   /** The time until the last delayed message of any queue is due. Only with `canDelay`. */
   findLongestDelayMs?: (() => Promise<number | undefined>) | undefined
-  /** Moves the queue's delayed messages with this correlation id to its head. Only with `canDelay`. */
-  endDelay?: ((queue: string, correlationId: string) => Promise<void>) | undefined
+  /** Moves the queue's delayed messages, or those with this correlation id, to its head. Only with `canDelay`. */
+  endDelay?: ((queue: string, correlationId?: string) => Promise<void>) | undefined
   /** Looks for a call's messages with bounded work, without taking them. Undefined where the broker cannot tell. */
   findMessages?: ((search: MessageSearch) => Promise<FoundMessages | undefined>) | undefined
   /** Drops the waiting messages of the calls with these ids. Only the broker in memory can do this. */

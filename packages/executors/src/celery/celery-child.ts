@@ -1,108 +1,97 @@
 import type { Socket } from 'node:net'
-import type { Delivery } from '@celeriac/core'
 import { maxFrameBytes } from '@celeriac/python-pool'
-import { systemClock, type PooledChild } from '@celeriac/runtime'
-import type { z } from 'zod'
-import type { CeleryParent } from './celery-parent.ts'
+import { isUnread, type Child, type ChildListener, type Job, type KillReason } from '@celeriac/queue/worker'
+import { farewellMs, type CeleryParent } from './celery-parent.ts'
+import type { CelerySettler } from './celery-settler.ts'
 import { childFrameSchema, readFrames, writeFrame } from './frames.ts'
 
-export interface CeleryChildEvents {
-  onReady(): void
-  /** It throws if the child had no call. */
-  onEnd(frame: z.output<typeof childFrameSchema>): void
-  /** Once, after the last end. */
-  onExit(detail: string): void
-}
-
-/** Receivers of `worker_process_shutdown` get this long. */
-const farewellMs = 10_000
+/** As in billiard, a child that must end gets SIGTERM, and SIGKILL after this time. A revoked call gets longer. */
+const graceMs = { ended: 100, revoked: 5_000 }
 /** A program that a task has forked may keep the connection open after the child has gone. */
 const lastFrameMs = 200
 
-/** One forked Python process, which runs one call at a time. */
-export class CeleryChild implements PooledChild {
-  state: PooledChild['state'] = 'busy'
+/** One forked Python process, which runs and settles one call at a time. */
+export class CeleryChild implements Child {
   pid = 0
+  readonly #settler: CelerySettler
+  readonly #forked: Promise<unknown>
   #socket: Socket | undefined
+  #running: { readonly job: Job; readonly id: number } | undefined
   #fault: string | undefined
   #hasExited = false
-  readonly #timers: (() => void)[] = []
 
-  constructor(parent: CeleryParent, startTimeoutS: number | null, events: CeleryChildEvents) {
-    let cancelStart: (() => void) | undefined
-    const forked = parent
-      .fork({
-        onConnected: (socket) => {
-          this.#socket = socket
-          socket.once('close', () => this.#killAfter(farewellMs))
-          const onFrame = (frame: unknown): void => events.onEnd(childFrameSchema.parse(frame))
-          readFrames(socket, maxFrameBytes, onFrame, () => this.#fail("it wrote to the worker's connection"))
-          void forked.then(() => {
-            cancelStart?.()
-            if (this.state === 'busy') events.onReady()
-          })
-        },
-        onExit: (detail) => {
-          this.#hasExited = true
-          this.state = 'dead'
-          for (const cancel of this.#timers) cancel()
-          const [socket, tell] = [this.#socket, (): void => events.onExit(this.#fault ?? detail)]
-          if (socket === undefined || socket.closed) return tell()
-          socket.once('close', tell).once(
-            'close',
-            systemClock.after(lastFrameMs, () => void socket.destroy()),
-          )
-        },
-      })
-      .then((pid) => {
-        this.pid = pid
-        if (this.state === 'dead') return this.signal('SIGKILL')
-        if (startTimeoutS === null) return
-        const onLate = (): void =>
-          this.#fail(`it was not ready within worker_proc_alive_timeout, ${startTimeoutS} s`)
-        this.#timers.push((cancelStart = systemClock.after(startTimeoutS * 1_000, onLate)))
-      })
+  constructor(
+    parent: CeleryParent,
+    settler: CelerySettler,
+    readyWithinS: number | null,
+    pool: ChildListener,
+  ) {
+    const onFrame = (given: unknown): void => {
+      const { end: outcome, rss: rssBytes } = childFrameSchema.parse(given)
+      const job = this.#running?.id
+      if (job === undefined) throw new TypeError('an end without a call')
+      this.#running = undefined
+      pool.onFrame({ kind: 'end', job, outcome, rssBytes })
+    }
+    const onConnected = (socket: Socket): void => {
+      this.#socket = socket.once('close', () => this.#killAfter(farewellMs))
+      readFrames(socket, maxFrameBytes, onFrame, () => this.#fail("it wrote to the worker's connection"))
+      void this.#forked.then(() => pool.onFrame({ kind: 'ready' }))
+    }
+    const onExit = (detail: string): void => {
+      this.#hasExited = true
+      const [socket, tell] = [this.#socket, (): void => pool.onExit(this.#fault ?? detail)]
+      if (socket === undefined || socket.closed) return tell()
+      setTimeout(() => socket.destroy(), lastFrameMs)
+      socket.once('close', tell)
+    }
+    this.#settler = settler
+    this.#forked = parent.fork({ onConnected, onExit }).then((pid) => {
+      this.pid = pid
+      const check = (): unknown => this.#socket ?? this.#fail('worker_proc_alive_timeout has passed')
+      if (readyWithinS !== null) setTimeout(check, readyWithinS * 1_000).unref()
+    })
   }
 
-  /** @throws AppError if the headers do not fit into a frame */
-  run(delivery: Delivery, isUnread: boolean): void {
-    if (this.#socket) writeFrame(this.#socket, { type: 'run', is_unread: isUnread }, delivery)
-    this.state = 'busy'
+  /** The frames of a TypeScript child mean nothing here. */
+  send(): void {}
+
+  run(job: Job, id: number): void {
+    if (this.#socket) writeFrame(this.#socket, { type: 'run', isUnread: isUnread(job.request) }, job.delivery)
+    this.#running = { job, id }
   }
 
-  /** A child without a call may say goodbye. */
-  kill(): void {
-    if (this.state === 'busy') return this.terminate('SIGKILL', 0)
-    this.state = 'dead'
+  abort(limitS: number | undefined): void {
+    if (this.#running === undefined) return
+    this.#signal('SIGUSR1')
+    void this.#settler.report(this.#running.job.delivery, { reason: 'soft_time_limit', detail: limitS })
+  }
+
+  /** A child without a call ends by itself when its connection is closed. */
+  kill(reason?: KillReason): void {
+    const isRevoked = reason === 'terminated'
     this.#socket?.end()
-    this.#killAfter(farewellMs)
+    if (this.#running === undefined) return this.#killAfter(this.#socket ? farewellMs : 0)
+    this.#signal(isRevoked ? this.#settler.signal : 'SIGTERM')
+    this.#killAfter(isRevoked ? graceMs.revoked : graceMs.ended)
   }
 
-  /** Sends the signal, and SIGKILL if the process is still there after that time. It gets no further call. */
-  terminate(signal: string | number, graceMs: number): void {
-    this.state = 'dead'
-    this.signal(signal)
-    this.#killAfter(graceMs)
+  #signal(signal: string | number, target = this.pid): void {
+    try {
+      if (this.pid !== 0 && !this.#hasExited) process.kill(target, signal)
+    } catch {
+      // It has gone, or has no group yet.
+    }
   }
 
-  /** SIGKILL also reaches the programs that the child has started. */
-  signal(signal: string | number): void {
-    if (this.pid === 0 || this.#hasExited) return
-    for (const target of signal === 'SIGKILL' ? [-this.pid, this.pid] : [this.pid])
-      try {
-        process.kill(target, signal)
-      } catch {
-        // It has gone, or has no group yet.
-      }
-  }
-
+  /** The group holds the programs that the child has started. */
   #killAfter(ms: number): void {
-    this.state = 'dead'
-    if (!this.#hasExited) this.#timers.push(systemClock.after(ms, () => this.signal('SIGKILL')))
+    const kill = (): void => [-this.pid, this.pid].forEach((target) => this.#signal('SIGKILL', target))
+    void this.#forked.then(() => setTimeout(kill, ms).unref())
   }
 
   #fail(fault: string): void {
     this.#fault = fault
-    this.terminate('SIGKILL', 0)
+    this.#killAfter(0)
   }
 }

@@ -1,4 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process'
+import events from 'node:events'
 import type { Socket } from 'node:net'
 import path from 'node:path'
 import { AppError, messageOf, type Delivery, type JsonObject } from '@celeriac/core'
@@ -18,7 +19,7 @@ export interface CeleryCommand {
   readonly keepsOutputClean: boolean
 }
 
-export interface ChildListener {
+interface ForkListener {
   /** The child is ready for calls. The socket is paused. */
   onConnected(socket: Socket): void
   onExit(detail: string): void
@@ -32,11 +33,11 @@ if sys.version_info < (3, 11):
 sys.path.insert(0, sys.argv[1])
 import celeriac
 del sys.path[0]
-from celeriac.celery_worker.parent import main
+from celeriac.celery_worker import main
 main()`
 
-/** Receivers of `worker_shutdown` get this long. */
-const farewellMs = 10_000
+/** Receivers of `worker_shutdown` and `worker_process_shutdown` get this long. */
+export const farewellMs = 10_000
 
 /** The Python process that has imported the application. It forks the children, and speaks for calls that have none. */
 export class CeleryParent {
@@ -45,11 +46,10 @@ export class CeleryParent {
   readonly manifest: Promise<Manifest>
   readonly #server: RunnerSocket
   readonly #process: ChildProcess
-  readonly #children = new Map<string, ChildListener>()
+  readonly #children = new Map<string, ForkListener>()
   readonly #asked: { resolve(value: unknown): void; reject(error: Error): void }[] = []
   #socket: Socket | undefined
   #forks = 0
-  #stopping: Promise<void> | undefined
 
   /** Starts the process. Await `manifest` next, and call `stop` whatever comes of it. */
   static async start(command: CeleryCommand, logger: Logger): Promise<CeleryParent> {
@@ -84,10 +84,9 @@ export class CeleryParent {
     )
     void this.ended.then(async (detail) => {
       // Its last frame may still be on the way.
-      const socket = this.#socket
-      if (socket?.destroyed === false)
-        await within(1_000, new Promise((resolve) => socket.once('close', resolve)), systemClock)
-      socket?.destroy()
+      if (this.#socket?.closed === false)
+        await within(1_000, events.once(this.#socket, 'close').catch(String), systemClock)
+      this.#socket?.destroy()
       const error = new AppError(
         'EXECUTOR_UNAVAILABLE',
         `the application's Python process has ended: ${detail}`,
@@ -111,8 +110,13 @@ export class CeleryParent {
     })
   }
 
+  /** Like `ask`, where nobody needs the answer. */
+  tell(frame: Parameters<CeleryParent['ask']>[0]): void {
+    this.ask(frame).catch(() => undefined)
+  }
+
   /** Resolves with the child's process id, or with 0 if there is none. The listener hears of its exit in either case. */
-  async fork(listener: ChildListener): Promise<number> {
+  async fork(listener: ForkListener): Promise<number> {
     const id = String(++this.#forks)
     this.#children.set(id, listener)
     try {
@@ -128,12 +132,7 @@ export class CeleryParent {
     this.#process.kill('SIGKILL')
   }
 
-  /** Idempotent. */
-  stop(): Promise<void> {
-    return (this.#stopping ??= this.#stop())
-  }
-
-  async #stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#socket?.end()
     if ((await within(farewellMs, this.ended, systemClock)) === undefined) this.kill()
     await this.ended
@@ -146,8 +145,7 @@ export class CeleryParent {
       const frame = parentFrameSchema.parse(given)
       if (frame.type === 'exited') return this.#onExit(frame.child_id, frame.detail)
       const asked = this.#asked.shift()
-      if (frame.type === 'manifest') asked?.resolve(frame.manifest)
-      else if (frame.type === 'refused') asked?.reject(refusal(frame.problems))
+      if (frame.type === 'refused') asked?.reject(refusal(frame.problems))
       else if (frame.error === undefined) asked?.resolve(frame.value)
       else asked?.reject(new AppError('EXECUTOR_UNAVAILABLE', `the application raised ${frame.error}`))
     }

@@ -7,16 +7,12 @@ import {
 } from '@celeriac/broker'
 import { defined, readTask, type MessageCodec } from '@celeriac/celery'
 import { messageOf, type Declaration, type JsonValue, type QueueSpec } from '@celeriac/core'
-import {
-  Celeriac,
-  type PlainTasksOptions,
-  type RegisteredTask,
-  type UserControlCommand,
-} from '@celeriac/queue'
+import { Celeriac, ChildPool, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
 import { tasksPerSecond, unreadBody } from '@celeriac/queue/worker'
-import type { Logger } from '@celeriac/runtime'
+import { stopNoticeMs, type Logger } from '@celeriac/runtime'
+import { CeleryChild } from './celery-child.ts'
 import type { CeleryParent } from './celery-parent.ts'
-import { CeleryPool } from './celery-pool.ts'
+import { CelerySettler } from './celery-settler.ts'
 import { refusal, type Manifest, type ManifestQueue, type ManifestTask } from './manifest.ts'
 
 export interface CeleryTasks {
@@ -29,8 +25,6 @@ export interface CeleryTasks {
 
 /** Node.js reads these formats, but only to show and tag a call. Python decides what is accepted. */
 const readableFormats = ['application/json', 'application/x-msgpack', 'application/x-yaml']
-/** These answers need the application's own objects. */
-const forwardedCommands = ['conf', 'dump_conf', 'report']
 /** This stands for Celery's multiplier 0, which means no limit. */
 const largestMultiplier = 1_000
 
@@ -61,11 +55,20 @@ export async function describeCeleryTasks(
     ...defined({ limitStore: manifest.limit_store, keyPrefix: manifest.key_prefix }),
   }).forWorker()
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
-  const pool = new CeleryPool(parent, manifest, logger)
-  const forward =
-    (method: string): UserControlCommand =>
-    async (given) =>
-      (await parent.ask({ type: 'control', method, arguments: given })) as JsonValue
+  const settler = new CelerySettler(parent, manifest.accept, logger)
+  const pool = new ChildPool({
+    isolation: 'process',
+    spawn: (listener) => new CeleryChild(parent, settler, manifest.start_timeout, listener),
+    modules: [],
+    maxTasksPerChild: manifest.max_tasks,
+    maxMemoryBytes: manifest.max_kib && manifest.max_kib * 1_024,
+    stopNoticeMs,
+    logger,
+  })
+  // Nothing can start any more, so the calls that wait for a child go back to their queue.
+  void parent.ended.then(() => pool.stop())
+  const forward = (method: string) => (given: object) =>
+    parent.ask({ type: 'control', method, arguments: given }) as Promise<JsonValue>
   return {
     nodeName: manifest.hostname,
     brokerUrl: broker,
@@ -75,10 +78,10 @@ export async function describeCeleryTasks(
         ...base,
         tasks: { find: (name) => tasks.get(name) ?? null, names: () => [...tasks.keys()].toSorted() },
         codec: toleratingCodec(base.codec),
-        settler: pool,
+        settler,
         queueDeclarations: declarations,
         listQueues: () => [...declarations.keys()],
-        controlCommands: new Map(forwardedCommands.map((method) => [method, forward(method)])),
+        controlCommands: new Map(manifest.commands.map((method) => [method, forward(method)])),
       },
       queues: manifest.consumed,
       isolation: 'process',

@@ -1,6 +1,6 @@
 /**
  * What the worker and the Python processes of a Celery application say to each other, in the frames of the runner protocol.
- * - The parent begins with `manifest` or `refused`. It then answers `fork`, `report`, `signal` and `control` in their order,
+ * - The parent begins with an `answer` that holds the manifest, or with `refused`. It then answers `fork`, `report`, `signal` and `control` in their order,
  *   and says `exited` when a child has gone.
  * - A child connects when it is ready, and answers each `run` with an `end`. It exits when the connection is closed.
  * - The body of a message follows its frame as raw bytes.
@@ -10,43 +10,26 @@ import { headersSentAgain, undelayedRoutingKey } from '@celeriac/broker'
 import { crashesHeader, rescuesHeader, returnsHeader } from '@celeriac/celery'
 import type { Delivery, JsonObject } from '@celeriac/core'
 import { encodeFrame, FrameDecoder } from '@celeriac/python-pool'
+import { plainTaskMetricTable } from '@celeriac/queue'
 import { returnsOf } from '@celeriac/queue/worker'
 import { z } from 'zod'
 
-const text = z.string().optional()
+const shownFields = ['args', 'kwargs', 'result', 'exception_type', 'exception_message', 'traceback'] as const
 
 export const endSchema = z.object({
-  outcome: z.enum([
-    'succeeded',
-    'failed',
-    'retried',
-    'revoked',
-    'ignored',
-    'replaced',
-    'rejected',
-    'returned',
-  ]),
+  kind: z.literal('settled'),
+  outcome: z.enum(plainTaskMetricTable.finished.labels.outcome),
   acknowledgement: z.enum(['ack', 'reject', 'requeue']),
   reason: z.string().nullable(),
-  events: z.array(
-    z.tuple([z.string(), z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()]))]),
-  ),
-  shown: z.object({
-    args: text,
-    kwargs: text,
-    result: text,
-    exception_type: text,
-    exception_message: text,
-    traceback: z.string().nullish(),
-  }),
+  events: z.array(z.tuple([z.string(), z.record(z.string(), z.json())])),
+  shown: z.partialRecord(z.enum(shownFields), z.string().nullable()),
 })
 
-export const childFrameSchema = z.object({ type: z.literal('end'), end: endSchema, is_spent: z.boolean() })
+export const childFrameSchema = z.object({ type: z.literal('end'), end: endSchema, rss: z.number() })
 
 export const parentFrameSchema = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('manifest'), manifest: z.unknown() }),
   z.object({ type: z.literal('refused'), problems: z.array(z.string()) }),
-  z.object({ type: z.literal('answer'), value: z.unknown().optional(), error: text }),
+  z.object({ type: z.literal('answer'), value: z.unknown().optional(), error: z.string().optional() }),
   z.object({ type: z.literal('exited'), child_id: z.string(), detail: z.string() }),
 ])
 
@@ -73,7 +56,7 @@ export function readFrames(
 /** @throws AppError if the headers do not fit into a frame; nothing is written then */
 export function writeFrame(socket: Socket, frame: object, delivery?: Delivery): void {
   if (delivery === undefined) return void socket.write(encodeFrame(frame))
-  const head = encodeFrame({ ...frame, message: describeMessage(delivery) })
+  const head = encodeFrame({ ...frame, message: describeMessage(delivery), raw_bytes: delivery.body.length })
   socket.write(Buffer.concat([head, delivery.body]))
 }
 
@@ -88,7 +71,6 @@ function describeMessage(delivery: Delivery): object {
   // `self.retry` publishes along the route of the delivery, which must not lead through the delay again.
   const wasDelayed = undelayedRoutingKey(routingKey) !== routingKey
   return {
-    bytes: delivery.body.byteLength,
     content_type: delivery.contentType,
     content_encoding: delivery.contentEncoding,
     headers,

@@ -55,10 +55,13 @@ const manifestSchema = z.object({
   prefetch_multiplier: z.int().nonnegative(),
   time_limit: seconds,
   soft_time_limit: seconds,
+  max_tasks: z.int().nullable(),
+  max_kib: z.number().nullable(),
   start_timeout: seconds,
   sends_events: z.boolean(),
   history,
   tasks: z.array(taskSchema),
+  commands: z.array(z.string()),
   warnings: z.array(z.string()),
 })
 

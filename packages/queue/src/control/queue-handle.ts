@@ -3,6 +3,7 @@ import { AppError, type Broker } from '@celeriac/core'
 import { z } from 'zod'
 import { declareMissing } from '../declare-missing.ts'
 import { reportPurge } from '../history/report-purge.ts'
+import { nameCopiesQueue } from '../limits/safety-copies.ts'
 import type { ControlClient } from './control-client.ts'
 
 /** The calls of one queue. A count that nobody can give is null. */
@@ -25,6 +26,7 @@ export interface QueueHandleDeps {
   readonly prefix: string
   /** Gives null where the application's limit store is unknown. */
   readonly countLimited?: ((queue: string) => Promise<number | null>) | undefined
+  readonly releaseLimited?: (queue: string, broker: Broker) => Promise<number | null>
   readonly countSleeping?: (queue: string) => Promise<number>
   /** The number of workers, if it is known. Otherwise their answers are awaited for a second. */
   readonly workers?: number | undefined
@@ -109,6 +111,17 @@ export class QueueHandle {
   async remove(taskId: string): Promise<void> {
     await this.#deps.control.revoke(taskId)
     await (await this.#deps.broker()).endDelay?.(this.name, taskId)
+  }
+
+  /** Returns the calls that only a Celeriac worker would find to the queue. RabbitMQ ends delays by itself. @internal */
+  async release(): Promise<{ delayed: number; limited: number | null }> {
+    const broker = await this.#deps.broker()
+    const limited = (await this.#deps.releaseLimited?.(this.name, broker)) ?? null
+    // A later worker would take the copies of these calls for lost ones.
+    if (limited) await broker.deleteQueue(nameCopiesQueue(this.name, this.#deps))
+    const delayed = (await broker.countDelayed?.(this.name)) ?? 0
+    await broker.endDelay?.(this.name)
+    return { delayed, limited }
   }
 
   /** Has the workers delete the calls that wait in their limit store, and returns the number, or null if none answers. @internal */

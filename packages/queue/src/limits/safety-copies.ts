@@ -26,6 +26,13 @@ type CopyNote = z.output<typeof copySchema>
 const prefetch = 200
 const longestDelayS = 1_024
 
+/** A routing key has 255 bytes, of which a delay takes 56. */
+export function nameCopiesQueue(queue: string, { prefix }: { readonly prefix: string }): string {
+  const own = queue.startsWith(prefix) ? queue.slice(prefix.length) : queue
+  const isPlain = Buffer.byteLength(own) <= 100 && queue.startsWith(prefix)
+  return `${prefix}celeriac.copies.${isPlain ? own : createHash('sha256').update(queue).digest('hex').slice(0, 32)}`
+}
+
 /**
  * A store that may lose data never holds the only copy of a call. The broker keeps another in its delay queues, from where
  * it comes back to a queue of its own: it is dropped if the call has ended, waits again if the call is still stored, and
@@ -73,17 +80,9 @@ export class SafetyCopies {
     await Promise.allSettled([...this.#consumers.values()].map(async (consumer) => (await consumer).cancel()))
   }
 
-  /** A routing key has 255 bytes, of which a delay takes 56. */
-  #nameOf(queue: string): string {
-    const { prefix } = this.#host.topology
-    const own = queue.startsWith(prefix) ? queue.slice(prefix.length) : queue
-    const isPlain = Buffer.byteLength(own) <= 100 && queue.startsWith(prefix)
-    return `${prefix}celeriac.copies.${isPlain ? own : createHash('sha256').update(queue).digest('hex').slice(0, 32)}`
-  }
-
   async #consume(queue: string): Promise<Consumer> {
     const { broker, destinations, delayQueueType } = this.#host
-    const name = this.#nameOf(queue)
+    const name = nameCopiesQueue(queue, this.#host.topology)
     await declareMissing(broker, {
       queues: [{ name, type: broker.canDelay === true ? 'classic' : delayQueueType }],
     })
@@ -96,7 +95,13 @@ export class SafetyCopies {
 
   async #send(delivery: Delivery, queue: string, note: CopyNote): Promise<boolean> {
     const { delays, publisher } = this.#host
-    const copy = { ...messageOf(delivery), queue: this.#nameOf(queue), ack() {}, requeue() {}, reject() {} }
+    const copy = {
+      ...messageOf(delivery),
+      queue: nameCopiesQueue(queue, this.#host.topology),
+      ack() {},
+      requeue() {},
+      reject() {},
+    }
     const noted = { [copyHeader]: JSON.stringify(note) }
     const delayS = Math.max(this.#firstDelayS, Math.min(longestDelayS, this.#firstDelayS * 4 ** note.checks))
     const report = await delays.send(copy, delayS * 1_000, noted)

@@ -7,14 +7,9 @@ export { Reservations } from './delivery/reservations.ts'
 export { SlotConsumer } from './delivery/slot-consumer.ts'
 export { type ConsumerOptions, TaskConsumer } from './delivery/task-consumer.ts'
 export type { WorkerNode } from './node/worker-node.ts'
-export {
-  isUnread,
-  unreadBody,
-  type SettledEnd,
-  type Settler,
-  type UntoldEnd,
-} from './plain/settling/settler.ts'
+export * from './plain/settling/settler.ts'
 export { tasksPerSecond } from './plain/waiting/rate-limit.ts'
-export type { Job, JobEnd, RunningJob } from './pool/task-pool.ts'
+export type { Child, ChildListener } from './pool/spawn-child.ts'
+export type { Job, KillReason } from './pool/task-pool.ts'
 export type { WorkerExtension, WorkerOptions } from './worker-options.ts'
 export { createWorkerNode, Worker } from './worker.ts'

@@ -13,7 +13,7 @@ import { endSoon, readyNote, readyReport, runUntilStopped } from '../../services
 import { loadTsxIfNeeded } from '../../services/typescript-loader.ts'
 import { runWatched } from '../../services/watch-mode.ts'
 import { cliVersion } from '../../version.ts'
-import { addCeleryFlags, findCeleryApp, listIgnoredFlags, toCeleryOptions } from './celery-flags.ts'
+import { addCeleryFlags, findCeleryApp, toCeleryOptions } from './celery-flags.ts'
 
 /** Celery waits for running tasks without a limit, and a task that is acknowledged early cannot be handed back. */
 const warmShutdownS = 604_800
@@ -57,8 +57,7 @@ export const workerCommand: AddCommands = (program, cli) => {
       if (flags['watch'] === true) return cli.end((await runWatched()) ? 'ok' : 'internal')
       await loadTsxIfNeeded(config.import)
       const logger = serviceLogger('worker', config.logLevel, flags['json'] === true)
-      for (const warning of [...warnings, ...listIgnoredFlags(flags)])
-        logger.warn({ warning }, 'configuration')
+      for (const warning of warnings) logger.warn({ warning }, 'configuration')
       logger.info({ config: printable }, 'worker is starting')
       closeNewFiles(config)
       const { startDistributedWorker } = await import('@celeriac/worker/start')
@@ -73,17 +72,14 @@ export const workerCommand: AddCommands = (program, cli) => {
           const options = { logger, version: cliVersion, onShutdown: () => shutdown.abort() }
           if (app === null) return void (worker = await startDistributedWorker(config, options))
           const { startCeleryWorker } = await import('@celeriac/worker/celery')
-          const drainTimeoutS =
-            loaded.origins.drainTimeoutS === 'default' ? warmShutdownS : config.drainTimeoutS
-          worker = await startCeleryWorker(
-            { ...config, drainTimeoutS },
-            {
-              ...options,
-              app,
-              celeryOptions: toCeleryOptions(flags, loaded),
-              keepsOutputClean: flags['json'] === true,
-            },
-          )
+          const { origins } = loaded
+          const drainTimeoutS = origins.drainTimeoutS === 'default' ? warmShutdownS : config.drainTimeoutS
+          const celery = {
+            app,
+            options: toCeleryOptions(flags, config, origins),
+            keepsOutputClean: flags['json'] === true,
+          }
+          worker = await startCeleryWorker({ ...config, drainTimeoutS }, celery, options)
         },
         stop: async () => worker?.stop(),
         abort: async () => worker?.abort(),

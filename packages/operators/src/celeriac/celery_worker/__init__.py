@@ -1,4 +1,59 @@
-"""The Python side of `celeriac worker -A`. Node.js delivers a call, and Celery's own request and tracer run and settle it.
+"""The Python side of `celeriac worker -A`, which imports no library but Celery. `frames.ts` has the protocol."""
 
-`packages/executors/src/celery` has the other side, and `frames.ts` there the protocol. It imports no library but Celery.
-"""
+import json
+import os
+import signal
+import sys
+import traceback
+from typing import Any
+
+from ..runtime.frames import Connection
+from ..runtime.system import die_with_parent
+
+Frame = dict[str, Any]
+
+SUPPORTED_VERSIONS = ("5.6", "5.7")
+
+
+class Refusal(Exception):
+    """Its arguments are the problems, one sentence each."""
+
+
+def main() -> None:
+    setup = json.loads(os.environ.pop("CELERIAC_CELERY_SETUP"))
+    die_with_parent(setup["worker_pid"])
+    # A service manager signals every process, but Node.js decides when this one ends. Programs would inherit SIG_IGN.
+    for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+        signal.signal(number, lambda *_: None)
+    link = connect(setup, role="parent")
+    # Applications read this to learn that they run in a worker.
+    sys.argv[:] = ["celery", "-A", setup["app"], "worker"]
+    try:
+        _check_celery()
+        from .parent import Parent
+
+        parent = Parent(link, setup)
+    except Refusal as refusal:
+        link.send("refused", problems=refusal.args)
+    except Exception as error:
+        traceback.print_exc()
+        link.send("refused", problems=[f"{sys.executable} cannot load it; see the {type(error).__name__} above"])
+    else:
+        parent.serve()
+
+
+def connect(setup: Frame, **hello: str) -> Connection:
+    link = Connection.open(setup["socket"])
+    # An application may have set a default timeout, and a child can be idle for longer.
+    link.stream.settimeout(None)
+    link.send("hello", token=setup["token"], pid=os.getpid(), **hello)
+    return link
+
+
+def _check_celery() -> None:
+    try:
+        from celery import __version__ as version
+    except ImportError:
+        raise Refusal(f"{sys.executable} has no Celery; activate its environment, or use --python") from None
+    if ".".join(version.split(".")[:2]) not in SUPPORTED_VERSIONS:
+        raise Refusal(f"Celery {version} is not tested with this worker; install {' or '.join(SUPPORTED_VERSIONS)}")

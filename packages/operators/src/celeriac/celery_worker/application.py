@@ -16,7 +16,7 @@ from celery.worker.control import Panel
 from ..history.calls import add_nesting_header
 from ..history.policies import Policies
 from ..history.sensitive_calls import SensitiveCalls
-from .link import Frame
+from . import Frame, Refusal
 
 # Each of these must keep its default.
 REFUSED_SETTINGS = {
@@ -45,10 +45,6 @@ IGNORED_SETTINGS = {
     "broker_connection_max_retries": _RECONNECTS,
 }
 UNSENT_SIGNALS = ("heartbeat_sent",)
-
-
-class Refusal(Exception):
-    """Its arguments are the problems, one sentence each."""
 
 
 def load_worker(setup: Frame) -> Any:
@@ -103,9 +99,6 @@ def _find_problems(worker: Any) -> Iterator[str]:
         yield f"the pool {qualname(worker.pool_cls)} is not supported; remove worker_pool"
     for step in sorted(map(qualname, app.steps["worker"] | app.steps["consumer"])):
         yield f"the bootstep {step} cannot run; move its work to a receiver of worker_ready"
-    for name, command in sorted(Panel.data.items()):
-        if not command.__module__.startswith("celery."):
-            yield f"the control command {name} is not supported"
     for name, task in sorted(app.tasks.items()):
         if task.Strategy != "celery.worker.strategy:default":
             yield f"the Strategy of the task {name} is not supported; use a Request class"
@@ -115,7 +108,16 @@ def _find_problems(worker: Any) -> Iterator[str]:
         yield "task_protocol 1 is supported only with the serializer json"
 
 
-def list_warnings(app: Any) -> Iterator[str]:
+def list_own_commands() -> list[str]:
+    return sorted(name for name, command in Panel.data.items() if not command.__module__.startswith("celery."))
+
+
+def list_warnings(app: Any, options: Frame) -> Iterator[str]:
+    for name in list_own_commands():
+        yield f"the control command {name} can use state.app, but state.consumer does not run in this worker"
+    for name in ("mingle", "heartbeat"):
+        if options.get(f"without_{name}"):
+            yield f"--without-{name} has no effect on this worker"
     for name, advice in _list_changed(app, IGNORED_SETTINGS):
         yield f"the setting {name} has no effect on this worker: {advice}"
     for name in UNSENT_SIGNALS:

@@ -8,17 +8,14 @@ import os
 import signal
 import sys
 from collections.abc import Callable
-from itertools import count
 from typing import Any
 
 from billiard.common import reset_signals
 from billiard.compat import mem_rss
-from billiard.pool import EX_RECYCLE
 from celery.concurrency.prefork import process_destructor, process_initializer
 from celery.exceptions import SoftTimeLimitExceeded
 
 from ..runtime.frames import Connection
-from .link import receive
 from .requests import Requests
 
 logger = logging.getLogger("celery.worker")
@@ -40,7 +37,10 @@ def serve_calls(worker: Any, connect: Callable[[], Connection]) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     exit_code = 1
     try:
-        exit_code = _run_calls(worker, requests, connect())
+        link = connect()
+        while (frame := link.receive()) is not None:
+            link.send("end", end=requests.run(frame), rss=mem_rss() * 1_024 if worker.max_memory_per_child else 0)
+        exit_code = 0
     except SystemExit as stop:
         exit_code = stop.code if isinstance(stop.code, int) else int(stop.code is not None)
     except BaseException:
@@ -53,20 +53,3 @@ def serve_calls(worker: Any, connect: Callable[[], Connection]) -> None:
                 sys.modules["sentry_sdk"].flush()
             sys.stdout.flush()
         os._exit(exit_code & 0xFF)
-
-
-def _run_calls(worker: Any, requests: Requests, link: Connection) -> int:
-    most_calls, most_kib = worker.max_tasks_per_child, worker.max_memory_per_child
-    for calls in count(1):
-        frame = receive(link)
-        if frame is None:
-            break
-        end = requests.run(frame)
-        is_too_large = bool(most_kib) and mem_rss() > most_kib
-        if is_too_large:
-            logger.warning("A child holds more than %s KiB after a task, and is replaced", most_kib)
-        is_spent = is_too_large or calls == most_calls
-        link.send("end", end=end, is_spent=is_spent)
-        if is_spent:
-            return int(EX_RECYCLE)
-    return 0

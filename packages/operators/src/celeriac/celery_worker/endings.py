@@ -12,7 +12,7 @@ from ..history.display import CallDisplay
 from ..history.find_secrets import Call
 from ..history.policies import Policies
 from ..history.records import cut_middle, logger
-from .link import Frame
+from . import Frame
 
 
 def unwrap_error(info: Any) -> Any:
@@ -31,6 +31,7 @@ def capture_error(error: Exception) -> Any:
 
 class Ending:
     acknowledgement: str | None = None
+    request: Any = None
     error: Any = None  # billiard's ExceptionInfo
     result: str | None = None  # Celery's repr of it
 
@@ -38,12 +39,8 @@ class Ending:
         """With `is_unread`, Node.js cannot read the body, and so cannot show the arguments."""
         self._policies = policies
         self._is_unread = is_unread
-        self._request: Any = None
         self._reason: str | None = None
         self._events: list[tuple[str, Frame]] = []
-
-    def note_call(self, request: Any) -> None:
-        self._request = request
 
     def refuse(self, reason: str, error: Exception) -> Any:
         """Notes an error that the worker has made, and gives it in the form that a request takes."""
@@ -66,6 +63,7 @@ class Ending:
             logger.exception("the end of a task cannot be shown in the history")
             shown = {}
         return {
+            "kind": "settled",
             "outcome": outcome,
             "acknowledgement": self.acknowledgement or "ack",
             "reason": self._reason,
@@ -91,7 +89,7 @@ class Ending:
         return "retried" if isinstance(error, Retry) else "failed"
 
     def _show(self, error: BaseException | None) -> Frame:
-        request = self._request
+        request = self.request
         if request is None:
             # The error of a decoder may quote the body, and nothing can mask that.
             message = "the message cannot be read" if self._reason == "malformed" else str(error)

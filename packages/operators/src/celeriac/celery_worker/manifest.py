@@ -11,8 +11,8 @@ from urllib.parse import urlencode
 from kombu.serialization import prepare_accept_content
 from kombu.transport.base import to_rabbitmq_queue_arguments
 
-from .application import Refusal, list_warnings
-from .link import Frame
+from . import Frame, Refusal
+from .application import list_own_commands, list_warnings
 
 _AMQP_SCHEMES = {"amqp": "amqp", "pyamqp": "amqp", "librabbitmq": "amqp", "amqps": "amqps"}
 _REDIS_SCHEMES = ("redis", "rediss", "redis+socket", "sentinel")
@@ -30,7 +30,6 @@ def describe_worker(worker: Any) -> Frame:
     if problems:
         raise Refusal(*problems)
     queues = [queue for queue in {**app.amqp.queues, **consumed}.values() if not any(_check_queue(queue, is_amqp))]
-    undeclared = worker.celeriac_policies.undeclared
     backend = conf.result_backend
     # Parameters of the backend's URL are meant for Python's client.
     has_store = is_amqp and isinstance(backend, str) and backend.startswith("redis://") and "?" not in backend
@@ -50,11 +49,15 @@ def describe_worker(worker: Any) -> Frame:
         "prefetch_multiplier": 1 if conf.get("worker_disable_prefetch") else worker.prefetch_multiplier,
         "time_limit": worker.time_limit or None,
         "soft_time_limit": worker.soft_time_limit or None,
+        "max_tasks": worker.max_tasks_per_child or None,
+        "max_kib": worker.max_memory_per_child or None,
         "start_timeout": conf.worker_proc_alive_timeout,
         "sends_events": bool(worker.task_events),
-        "history": _describe_history(undeclared),
+        "history": _describe_history(worker.celeriac_policies.undeclared),
         "tasks": [_describe_task(task, worker) for task in app.tasks.values()],
-        "warnings": list(list_warnings(app)),
+        "warnings": list(list_warnings(app, worker.options)),
+        # These answers need the application's own objects.
+        "commands": ["conf", "dump_conf", "report", *list_own_commands()],
     }
 
 

@@ -20,8 +20,8 @@ from kombu.exceptions import ContentDisallowed, DecodeError
 from kombu.message import Message
 from kombu.serialization import prepare_accept_content
 
+from . import Frame
 from .endings import Ending, capture_error, unwrap_error
-from .link import Frame
 
 logger = logging.getLogger("celery.worker.strategy")
 
@@ -89,14 +89,13 @@ class Requests:
         return self._handle(frame, self._tell, "requeue")
 
     def _handle(self, frame: Frame, act: Callable[[Any, Frame], None], after_fault: str) -> Frame:
-        ending = self.pool.ending = Ending(self._worker.celeriac_policies, is_unread=frame["is_unread"])
-        message = Delivered(**frame["message"], accept=self._accept)
+        ending = self.pool.ending = Ending(self._worker.celeriac_policies, is_unread=frame.get("isUnread", False))
+        message = Delivered(frame["raw"], **frame["message"], accept=self._accept)
         message.ending = ending
         try:
-            request = self._read(message, ending)
-            if request is not None:
-                ending.note_call(request)
-                act(request, frame)
+            ending.request = self._read(message, ending)
+            if ending.request is not None:
+                act(ending.request, frame)
         except Exception:
             logger.exception("The end of task %s was not handled", message.headers.get("id"))
             ending.acknowledgement = ending.acknowledgement or after_fault
@@ -127,7 +126,6 @@ class Requests:
                 hostname=self._worker.hostname,
                 eventer=self,
                 task=app.tasks[name],
-                connection_errors=(),
                 body=body,
                 headers=headers,
                 decoded=decoded,
@@ -162,16 +160,16 @@ class Requests:
             state.revoked.discard(request.id)
 
     def _tell(self, request: Any, frame: Frame) -> None:
-        ending, reason, detail = self.pool.ending, frame["reason"], frame["detail"]
-        request.acknowledged = frame["is_acknowledged"]
-        if frame["started_at"] is not None:
-            request.time_start, request.worker_pid = frame["started_at"], frame["pid"]
+        ending, reason, detail = self.pool.ending, frame["reason"], frame.get("detail")
+        request.acknowledged = frame.get("isAcknowledged", False)
+        if frame.get("startedAt"):
+            request.time_start, request.worker_pid = frame["startedAt"] / 1_000, frame["pid"]
         if reason == "soft_time_limit":
             request.on_timeout(True, detail)
         elif reason == "terminated":
             ending.refuse(reason, TaskRevokedError(reason))
-            request.terminate(self.pool, detail)
-            request.on_failure(capture_error(Terminated(detail)))
+            request.terminate(self.pool, frame["signal"])
+            request.on_failure(capture_error(Terminated(frame["signal"])))
         elif reason in ("revoked", "expired"):
             ending.refuse(reason, TaskRevokedError(reason))
             state.revoked.add(request.id)
@@ -180,16 +178,9 @@ class Requests:
             finally:
                 state.revoked.discard(request.id)
         else:
-            error = _ERRORS[reason](detail)
-            request.on_failure(ending.refuse(reason, error))
+            # A WorkerLostError could ask for the message again, even if it is being parked.
+            lost = WorkerLostError(f"Worker exited prematurely: {detail}.")
+            errors = {"time_limit": TimeLimitExceeded(detail), "worker_lost": lost}
+            request.on_failure(ending.refuse(reason, errors.get(reason, InvalidTaskError(detail))))
             if reason == "time_limit":
                 request.on_timeout(False, detail)
-
-
-_ERRORS: dict[str, Callable[[Any], Exception]] = {
-    "time_limit": TimeLimitExceeded,
-    "worker_lost": lambda detail: WorkerLostError(f"Worker exited prematurely: {detail}."),
-    # A WorkerLostError could ask for the message again, which is being parked.
-    "parked": InvalidTaskError,
-    "unknown": InvalidTaskError,
-}

@@ -66,16 +66,14 @@ class Connection:
         while (frame := self.buffered()) is None:
             if not self.fill():
                 return None
+        # A frame can announce raw bytes, which follow it.
+        if (count := frame.pop("raw_bytes", None)) is not None:
+            while len(self._buffer) < count:
+                if not self.fill():
+                    return None
+            frame["raw"] = bytes(self._buffer[:count])
+            del self._buffer[:count]
         return frame
-
-    def receive_bytes(self, count: int) -> bytes:
-        """Reads raw bytes that follow a frame."""
-        while len(self._buffer) < count:
-            if not self.fill():
-                raise ConnectionError("the connection ended inside a message")
-        data = bytes(self._buffer[:count])
-        del self._buffer[:count]
-        return data
 
     def fill(self) -> bool:
         """Reads once what is there (blocking); False at the end of the stream."""

@@ -1,6 +1,6 @@
 /** Celery's control commands, with Celery's answers. */
 import { defined, pythonRepr, type TaskValue } from '@celeriac/celery'
-import { AppError, messageOf, type JsonValue } from '@celeriac/core'
+import { AppError, messageOf } from '@celeriac/core'
 import { z } from 'zod'
 import type { PlainWorker } from '../plain/plain-worker.ts'
 import { tasksPerSecond } from '../plain/waiting/rate-limit.ts'
@@ -58,13 +58,8 @@ function revocations({ consumers, revoked, clock, app }: ControlledNode): Comman
     for (const id of ids) revoked.learn({ id, at, isReplaced: false })
     for (const id of replaced) revoked.learn({ id, at, isReplaced: true })
     if (storedAt === undefined) void consumers.plain?.revocations.keep(ids, at)
-    if (app?.settler !== undefined) {
-      const running = new Set(consumers.held('active').map(({ id }) => id))
-      app.settler.noteRevocation(
-        ids.filter((id) => !running.has(id)),
-        given['signal'] as JsonValue,
-      )
-    }
+    const hasNotStarted = (id: string): boolean => !consumers.held('active').some((task) => task.id === id)
+    app?.settler?.noteRevocation(ids.filter(hasNotStarted), given['signal'])
     const terminated = consumers.revoke(new Set([...ids, ...replaced]), terminate)
     if (!terminate) return ok(`tasks ${ids.join(', ')} flagged as revoked`)
     return ok(terminated.length === 0 ? 'terminate: tasks unknown' : `terminate: ${terminated.join(', ')}`)
@@ -80,7 +75,7 @@ function revocations({ consumers, revoked, clock, app }: ControlledNode): Comman
       // This is Celery's answer letter for letter, because its clients compare it.
       const text = pythonRepr(headers)
       consumers.plain?.stamps.add(stamps)
-      app?.settler?.noteRevocation([], given['signal'] as JsonValue)
+      app?.settler?.noteRevocation([], given['signal'])
       const terminated = consumers.plain?.revoke(({ call }) => carriesStamp(call, stamps), terminate) ?? []
       if (!terminate) return ok(`headers ${text} flagged as revoked, but not terminated`)
       return ok(terminated.length === 0 ? `headers ${text} were not terminated` : `headers ${text} revoked`)

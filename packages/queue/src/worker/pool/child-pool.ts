@@ -33,7 +33,8 @@ export interface ChildPoolOptions {
   readonly logger: Logger
 }
 
-interface Slot extends Child, PooledChild {
+interface Slot extends Child, Omit<PooledChild, 'kill'> {
+  readonly child: Child
   state: PooledChild['state']
   isReady: boolean
   tasks: number
@@ -50,6 +51,8 @@ interface Assignment {
 }
 
 const handedBack: JobEnd = { kind: 'killed', reason: 'handed_back' }
+/** Python names a signal with its number, and its children do not ignore SIGTERM. */
+const stopSignals = /^signal (SIGKILL|9 |15 )/
 
 /**
  * Runs handlers in child processes or threads.
@@ -103,12 +106,15 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
         return assignment.slot?.pid ?? 0
       },
       end,
-      abort: () => assignment.slot?.send(encodeFrame({ kind: 'abort', job: assignment.id })),
+      abort: (_reason, limitS) => {
+        assignment.slot?.send(encodeFrame({ kind: 'abort', job: assignment.id }))
+        if (assignment.slot?.assignment === assignment) assignment.slot.child.abort?.(limitS)
+      },
       kill: (reason) => {
         assignment.killed ??= { kind: 'killed', reason }
         withdraw()
         if (assignment.slot === null) settle(assignment.killed)
-        else if (assignment.slot.assignment === assignment) assignment.slot.kill()
+        else if (assignment.slot.assignment === assignment) assignment.slot.kill(reason)
       },
     }
   }
@@ -116,19 +122,23 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
   protected startMissing(): void {
     while (this.live.length < this.#size) {
       const child = this.#options.spawn({
-        onFrame: (text) => this.#onFrame(slot, decodeFrame<FromChild>(text)),
+        onFrame: (frame) =>
+          this.#onFrame(slot, typeof frame === 'string' ? decodeFrame<FromChild>(frame) : frame),
         onExit: (detail) => this.#onExit(slot, detail),
       })
       const slot: Slot = {
-        pid: child.pid,
+        child,
+        get pid() {
+          return child.pid
+        },
         state: 'busy',
         isReady: false,
         tasks: 0,
         assignment: null,
         send: (frame) => (slot.state === 'dead' ? undefined : child.send(frame)),
-        kill: () => {
+        kill: (reason) => {
           slot.state = 'dead'
-          child.kill()
+          child.kill(reason)
         },
       }
       this.members.add(slot)
@@ -155,6 +165,7 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
     assignment.slot = slot
     try {
       assignment.job.onStarted(slot.pid)
+      if (slot.child.run !== undefined) return slot.child.run(assignment.job, assignment.id)
       const { request, trace } = assignment.job
       slot.send(encodeFrame({ kind: 'run', job: assignment.id, request, ...(trace && { trace }) }))
     } catch (error) {
@@ -211,7 +222,7 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
     const lose = (): void => endJob(slot, { kind: 'lost', detail })
     const { stopNoticeMs = 0, clock = systemClock } = this.#options
     // A stop of the whole machine may reach the worker last. Once it is stopping, it hands lost tasks back.
-    if (stopNoticeMs > 0 && slot.assignment?.killed === null && detail === 'signal SIGKILL')
+    if (stopNoticeMs > 0 && slot.assignment?.killed === null && stopSignals.test(detail))
       clock.after(stopNoticeMs, lose)
     else lose()
     if (!slot.isReady && !this.isStopped)
@@ -227,7 +238,8 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
 }
 
 function endJob(slot: Slot, end: JobEnd): void {
-  slot.assignment?.settle(slot.assignment.killed ?? end)
+  // A Python child has stored its end, so that outweighs a kill which came too late.
+  slot.assignment?.settle(end.kind === 'settled' ? end : (slot.assignment.killed ?? end))
   slot.assignment = null
 }
 

@@ -11,6 +11,7 @@ import type { TraceContext } from '@celeriac/core'
 import type { StepReply, StepRequest } from '../../durable/step-protocol.ts'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
 import type { TaskRequest } from '../plain/app/task-context.ts'
+import type { SettledEnd } from '../plain/settling/settler.ts'
 
 export type ToChild =
   /** First: the modules with the tasks. */
@@ -33,7 +34,7 @@ export type FromChild =
   | {
       readonly kind: 'end'
       readonly job: number
-      readonly outcome: HandlerOutcome
+      readonly outcome: HandlerOutcome | SettledEnd
       readonly rssBytes: number
     }
   | { readonly kind: 'ask'; readonly ask: number; readonly job: number; readonly what: ChildRequest }

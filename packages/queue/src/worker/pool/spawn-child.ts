@@ -4,17 +4,22 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { isKeptAsJson } from '@celeriac/runtime'
+import type { FromChild } from './child-protocol.ts'
+import type { Job, KillReason } from './task-pool.ts'
 
 /** One child that runs handlers: a process or a thread. */
 export interface Child {
   readonly pid: number
   send(frame: string): void
   /** At once, whatever it does. */
-  kill(): void
+  kill(reason?: KillReason): void
+  /** A Python child has these two in place of frames. */
+  run?(job: Job, id: number): void
+  abort?(limitS: number | undefined): void
 }
 
 export interface ChildListener {
-  onFrame(frame: string): void
+  onFrame(frame: string | FromChild): void
   /** Once, after the last frame. */
   onExit(detail: string): void
 }

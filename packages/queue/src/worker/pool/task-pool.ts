@@ -36,7 +36,7 @@ export type JobEnd =
   | SettledEnd
   /** A durable call is stored, and goes on in a later run. */
   | { readonly kind: 'waiting' }
-  | { readonly kind: 'killed'; readonly reason: KillReason; readonly signal?: number }
+  | { readonly kind: 'killed'; readonly reason: KillReason }
   /** Its process or thread ended by itself. */
   | { readonly kind: 'lost'; readonly detail: string }
 

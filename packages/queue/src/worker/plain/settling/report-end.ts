@@ -3,15 +3,6 @@ import type { PlainTask } from '../plain-task.ts'
 import type { TaskEnd } from './settlement.ts'
 import { isUnread, type SettledEnd, type Settler, type UntoldEnd } from './settler.ts'
 
-const returned: SettledEnd = {
-  kind: 'settled',
-  outcome: 'returned',
-  acknowledgement: 'requeue',
-  reason: null,
-  events: [],
-  shown: {},
-}
-
 /** Lets Python settle a call that was refused, killed or lost. A call that another worker will get needs nothing. */
 export async function reportEnd(
   settler: Settler,
@@ -20,7 +11,7 @@ export async function reportEnd(
   pid: number,
   limitS: number | null,
 ): Promise<SettledEnd> {
-  const report = (reason: UntoldEnd['reason'], detail?: UntoldEnd['detail']): Promise<SettledEnd> =>
+  const report = (reason: string, detail?: UntoldEnd['detail']): Promise<SettledEnd> =>
     settler.report(deliveries[0], {
       reason,
       detail,
@@ -32,8 +23,16 @@ export async function reportEnd(
   if (end.kind === 'refused') return report(end.reason)
   if (end.kind === 'killed' && end.reason === 'time_limit') return report('time_limit', limitS)
   if (end.kind === 'killed' && end.reason === 'terminated')
-    return startedAt === null ? report('revoked') : report('terminated', end.signal)
-  if (!isAcknowledged && (end.kind === 'killed' || isWorkerStopping)) return returned
+    return report(startedAt === null ? 'revoked' : 'terminated')
+  if (!isAcknowledged && (end.kind === 'killed' || isWorkerStopping))
+    return {
+      kind: 'settled',
+      outcome: 'returned',
+      acknowledgement: 'requeue',
+      reason: null,
+      events: [],
+      shown: {},
+    }
   return report('worker_lost', end.kind === 'lost' ? end.detail : 'the worker ended it')
 }
 
@@ -41,5 +40,8 @@ export async function reportEnd(
 export const hideEvent = (fields: JsonObject, { shown }: SettledEnd): JsonObject => ({
   ...fields,
   ...('result' in fields && { result: maskedValue }),
-  ...('exception' in fields && { exception: `${shown.exception_type}('${maskedValue}')`, traceback: null }),
+  ...('exception' in fields && {
+    exception: `${shown['exception_type']}('${maskedValue}')`,
+    traceback: null,
+  }),
 })

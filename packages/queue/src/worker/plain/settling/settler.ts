@@ -1,7 +1,6 @@
 /** Python tasks are settled by Celery's own code. The worker then only acknowledges, counts and records them. */
 import type { TaskCall, TaskValue } from '@celeriac/celery'
-import type { HistoryRecord } from '@celeriac/contracts/messages'
-import type { Delivery, Instant, JsonObject, JsonValue } from '@celeriac/core'
+import type { Delivery, Instant, JsonObject } from '@celeriac/core'
 import type { Acknowledgement } from '../../delivery/received-task.ts'
 import type { TaskOutcome } from '../metrics.ts'
 
@@ -13,25 +12,15 @@ export interface SettledEnd {
   /** Why the worker ended the call, in the history's words. */
   readonly reason: string | null
   readonly events: readonly (readonly [type: string, fields: JsonObject])[]
-  /** These texts are masked already. */
-  readonly shown: Pick<
-    HistoryRecord,
-    'args' | 'kwargs' | 'result' | 'exception_type' | 'exception_message' | 'traceback'
-  >
+  /** Fields of the history's record, which are masked already. */
+  readonly shown: Readonly<Record<string, string | null>>
 }
 
 /** What has happened to a call whose own process cannot tell anyone. */
 export interface UntoldEnd {
-  readonly reason:
-    | 'revoked'
-    | 'expired'
-    | 'unknown'
-    | 'terminated'
-    | 'time_limit'
-    | 'soft_time_limit'
-    | 'worker_lost'
-    | 'parked'
-  /** The limit in seconds, the signal, or a description. */
+  /** A refusal, `terminated`, `time_limit`, `soft_time_limit`, `worker_lost` or `parked`. */
+  readonly reason: string
+  /** The limit in seconds, or a description. */
   readonly detail?: string | number | null | undefined
   readonly startedAt?: Instant | null
   readonly pid?: number
@@ -45,7 +34,7 @@ export interface Settler {
   /** Tells the result backend, the errbacks and the chord. Never rejects. */
   report(delivery: Delivery, end: UntoldEnd): Promise<SettledEnd>
   /** Is called before the worker obeys a revocation. `signal` is the one that the command names for terminating. */
-  noteRevocation(unstartedIds: readonly string[], signal: JsonValue | undefined): void
+  noteRevocation(unstartedIds: readonly string[], signal: unknown): void
 }
 
 const unreadArguments = Object.freeze({})

@@ -1,0 +1,41 @@
+import { randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  AppError,
+  lineTiming,
+  type Broker,
+  type Delivery,
+  type LineClaim,
+  type TaskLineStore,
+} from '@celeriac/core'
+import { decodeMessage } from '../limits/stored-call.ts'
+import { parseLine } from '../limits/stores/line-text.ts'
+import { copyOf } from '../worker/delivery/redelivery.ts'
+
+/** Publishes the calls that wait in the limit store to their queue, each before it is deleted. Gives their number. */
+export async function releaseLimited(store: TaskLineStore, broker: Broker, queue: string): Promise<number> {
+  // Without rules no limit holds.
+  const exchange = { queue, rules: {}, leaseMs: 30_000, entries: [], slots: 100, reviews: 0 }
+  let sent: readonly LineClaim[] = []
+  for (let [count, pauses] = [0, 0]; ; count += sent.length) {
+    const ends = sent.map(({ id, holder }) => ({ id, holder, outcome: 'ended' as const }))
+    const releases = sent.flatMap(({ line, holder }) => parseLine(line).map(({ key }) => ({ key, holder })))
+    const { claims, waiting } = await store.exchangeCalls({
+      ...exchange,
+      token: randomUUID(),
+      ends,
+      releases,
+    })
+    sent = claims
+    if (claims.length === 0 && waiting === 0) return count
+    // The store notices a change of the rules only after a while.
+    if (claims.length === 0 && ++pauses <= 4) await sleep(lineTiming.rulesMs)
+    else if (claims.length === 0) throw stuck(`${waiting} calls remain in the limit store`)
+    const messages = claims.map((claim) => decodeMessage(claim.message ?? ''))
+    const outcomes = await broker.publish(messages.map((each) => copyOf({ ...each, queue } as Delivery)))
+    if (outcomes.some((each) => each !== 'confirmed')) throw stuck('the broker has refused a call')
+  }
+}
+
+const stuck = (problem: string): AppError =>
+  new AppError('STORE_UNAVAILABLE', `${problem}; stop the queue's Celeriac workers, and release it again`)

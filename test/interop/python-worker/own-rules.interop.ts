@@ -1,0 +1,105 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { buildTopology, createBroker, historyQueue } from '@celeriac/broker'
+import { decodeHistoryBatch, type HistoryRecord } from '@celeriac/contracts/messages'
+import { silentLogger } from '@celeriac/runtime'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { z } from 'zod'
+import { patiently, useProbes } from './probe-rig.ts'
+
+async function recordHistory(names: { broker: string; prefix: string }): Promise<HistoryRecord[]> {
+  const topology = { ...buildTopology(names), exchanges: [], queues: [], bindings: [] }
+  const broker = createBroker({ url: names.broker, topology, name: 'recorder', logger: silentLogger() })
+  await broker.start()
+  onTestFinished(() => broker.stop())
+  await broker.declare({ queues: [historyQueue(names)] })
+  const records: HistoryRecord[] = []
+  await broker.consume({
+    queue: historyQueue(names).name,
+    prefetch: 100,
+    onDelivery: (delivery) => {
+      records.push(...decodeHistoryBatch(delivery).records)
+      delivery.ack()
+    },
+  })
+  return records
+}
+
+/** A process that nobody has reaped has no command line. */
+function isRunning(pid: string): boolean {
+  try {
+    process.kill(Number(pid), 0)
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8') !== ''
+  } catch {
+    return false
+  }
+}
+
+test('a child that crashes, hangs or floods its connection costs one call, and each call is recorded once', async () => {
+  const { app, names, folder, start } = await useProbes('redis')
+  const records = await recordHistory(names)
+  const worker = await start()
+  const call = async (taskId: string, task: string, args: (string | boolean)[], options = {}) =>
+    (await app.sendTask(task, args, {}, { taskId, ...options })).get({ timeout: 120 }).catch(String)
+
+  expect(await call('crash', 'misbehave', ['crash'])).toContain('signal 11')
+  expect(await call('flood', 'misbehave', ['flood'])).toContain("wrote to the worker's connection")
+  expect(await call('hang', 'misbehave', ['hang'], { timeLimit: 2 })).toContain('TimeLimitExceeded')
+  const program = readFileSync(join(folder, 'program'), 'utf8')
+  await vi.waitFor(() => expect(isRunning(program)).toBe(false), patiently)
+  expect(await call('paid', 'charge', ['acme', 'hunter22'])).toMatchObject({ tenant: 'acme' })
+  await call('declined', 'charge', ['acme', 'hunter22', true])
+  await call('sender', 'send_pickle', [])
+
+  const findEnds = (id: string) => records.filter((each) => each.id === id && each.state !== 'running')
+  await vi.waitFor(() => expect(findEnds('pickled')).not.toEqual([]), patiently)
+  const result = "{'tenant': 'acme', 'token': '***'}"
+  expect(findEnds('paid')).toMatchObject([{ args: "('acme', '***')", result, tags: ['tenant:acme'] }])
+  expect(findEnds('pickled')).toMatchObject([{ state: 'succeeded', args: "('pickled', '***')" }])
+  expect(findEnds('crash')).toMatchObject([{ state: 'failed', reason: 'worker_lost', message: {} }])
+  expect(findEnds('hang')).toMatchObject([{ state: 'failed', reason: 'time_limit' }])
+  expect(findEnds('declined')).toMatchObject([
+    { exception_type: 'PermissionError', exception_message: '*** is wrong' },
+  ])
+  const listed = await app.failures().list()
+  expect(JSON.stringify(listed)).toContain('PermissionError')
+
+  const [url = ''] = /http:\S+\/metrics/.exec(worker.output) ?? []
+  expect(await (await fetch(url)).text()).toMatch(/plain_tasks_finished_total\{.*outcome="failed".*\} 4/)
+  expect([...(await app.control.request('app_name', {}, { limit: 1, timeout: 120 })).values()]).toEqual([
+    'shop',
+  ])
+  expect(worker.output).toContain('the signal heartbeat_sent has a receiver')
+  expect(worker.output).toContain('the setting worker_lost_wait has no effect')
+}, 300_000)
+
+test('what the worker cannot do is refused at the start, by name', async () => {
+  const worker = (await useProbes('redis')).launch([], { PROBES_FAULT: 'settings' })
+  expect(await worker.closed).toBe(78)
+  for (const name of [
+    'pool celery.concurrency.thread',
+    'Audit',
+    'Strategy of the task charge',
+    'worker_consumer',
+  ])
+    expect(worker.output).toContain(name)
+})
+
+test('releasing a queue returns its delayed and limited calls to it', async () => {
+  const { app } = await useProbes('redis')
+  const rare = app.task('rare', z.tuple([z.int()]), () => null, {
+    rate: { limit: '1/h' },
+    concurrency: { max: 1 },
+  })
+  const worker = await app.worker()
+  for (let count = 0; count < 4; count++) await rare.delay(count)
+  await app.sendTask('rare', [4], {}, { countdown: 3_600 })
+  const queue = app.queue('celery')
+  await vi.waitFor(
+    async () => expect(await queue.counts()).toMatchObject({ limited: 3, running: 0 }),
+    patiently,
+  )
+  await worker.stop()
+  expect(await queue.release()).toEqual({ delayed: 1, limited: 3 })
+  expect(await queue.counts()).toMatchObject({ waiting: 4, delayed: 0, limited: 0 })
+}, 300_000)

@@ -1,0 +1,49 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { Celeriac } from '@celeriac/tasks'
+import { expect, onTestFinished, vi } from 'vitest'
+import { cliPath } from '../../support/processes.ts'
+import type { BrokerKind } from '../stock-celery.ts'
+import { openShop } from './comparison.ts'
+
+export const patiently = { timeout: 120_000, interval: 50 }
+
+/** The application of `probes.py` on names of its own, a TypeScript caller, and a way to start workers. */
+export async function useProbes(broker: BrokerKind) {
+  const shop = await openShop({ broker })
+  const { names, redis } = shop
+  const app = new Celeriac({
+    broker: names.broker,
+    prefix: names.prefix,
+    backend: redis.url,
+    keyPrefix: redis.keyPrefix,
+    history: false,
+  })
+  onTestFinished(async () => {
+    await app.stop()
+    await shop.close()
+  })
+  const run = (file: string, args: readonly string[], env = {}) => {
+    const child = spawn(file, args, { cwd: import.meta.dirname, env: { ...shop.env, ...env } })
+    const started = {
+      child,
+      output: '',
+      closed: once(child, 'close').then(([code]) => code as number | null),
+    }
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (started.output += text))
+    onTestFinished(async () => {
+      child.kill('SIGQUIT')
+      await started.closed
+    })
+    return started
+  }
+  const launch = (args: readonly string[] = [], env = {}) =>
+    run(process.execPath, [cliPath, 'worker', '-A', 'probes', '-c', '1', '--http-port', '0', ...args], env)
+  const start = async (args: readonly string[] = [], env = {}) => {
+    const worker = launch(args, env)
+    await vi.waitFor(() => expect(worker.output).toMatch(/is ready, metrics|^error/m), patiently)
+    expect(worker.output).toContain('is ready, metrics')
+    return worker
+  }
+  return { ...shop, app, run, launch, start }
+}

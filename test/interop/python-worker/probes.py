@@ -1,0 +1,75 @@
+"""Adds tasks that misbehave or use Celeriac's options to the shop. `PROBES_FAULT` adds what the worker must refuse."""
+
+import contextlib
+import os
+import signal
+import socket
+import stat
+import subprocess
+import time
+
+from celery import bootsteps, signals
+from celery.worker.control import inspect_command
+from shop import FOLDER, PREFIX, app
+
+from celeriac.history import install
+
+install(app, prefix=PREFIX, record_calls=False)
+signals.heartbeat_sent.connect(print)
+
+
+@inspect_command()
+def app_name(state):
+    return state.app.main
+
+
+@app.task(name="misbehave")
+def misbehave(how):
+    if how == "crash":
+        os.kill(os.getpid(), signal.SIGSEGV)
+    if how == "hang":
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        (FOLDER / "program").write_text(str(subprocess.Popen(["sleep", "600"]).pid))
+    for descriptor in range(3, 64) if how == "flood" else ():
+        with contextlib.suppress(OSError):
+            if stat.S_ISSOCK(os.fstat(descriptor).st_mode) and _is_local(descriptor):
+                os.write(descriptor, b"\xff" * 10_000_000)
+    time.sleep(600)
+
+
+def _is_local(descriptor):
+    with socket.socket(fileno=os.dup(descriptor)) as copy:
+        return copy.family == socket.AF_UNIX
+
+
+@app.task(name="charge", celeriac={"tags": ["tenant"]})
+def charge(tenant, password, fails=False):
+    if fails:
+        raise PermissionError(f"{password} is wrong")
+    return {"tenant": tenant, "token": "issued-token"}
+
+
+@app.task(name="send_pickle")
+def send_pickle():
+    charge.apply_async(("pickled", "hunter22"), task_id="pickled", serializer="pickle")
+
+
+@app.task(name="wait_for_file", acks_late=True)
+def wait_for_file():
+    (FOLDER / "waiting").write_text(str(os.getppid()))
+    while not (FOLDER / "go").exists():
+        time.sleep(0.05)
+    return "done"
+
+
+fault = os.environ.get("PROBES_FAULT")
+if fault == "settings":
+    app.steps["consumer"].add(type("Audit", (bootsteps.Step,), {}))
+    app.conf.update(worker_pool="threads", worker_consumer="shop:Consumer")
+    charge.Strategy = "shop:strategy"
+if fault == "broker":
+    app.conf.broker_url = "memory://"
+if fault == "option":
+    charge.celeriac = {"tag": ["tenant"]}
+if fault == "import":
+    raise ImportError("a module is missing")
