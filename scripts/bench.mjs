@@ -20,6 +20,7 @@ const programs = [
   'followers',
   'headline',
   'tasks',
+  'python-tasks',
   'predict',
   'overload',
   'locality',
@@ -45,13 +46,14 @@ const fromSource = {
   followers: 'followers/main.ts',
   growth: 'growth/main.ts',
   compute: 'compute/overhead.ts',
+  'python-tasks': 'python/beside_prefork.py',
   'label-encoding': 'python/label_encoding.py',
 }
 const [name = '', ...args] = process.argv.slice(2)
 if (!programs.includes(name))
   fail(`usage: npm run bench NAME [-- options]\nNAME is one of: ${programs.toSorted().join(', ')}`)
-// These two print their own usage.
-if (args.includes('--help') && !['growth', 'label-encoding'].includes(name)) {
+// These print their own usage.
+if (args.includes('--help') && !['growth', 'label-encoding', 'python-tasks'].includes(name)) {
   console.log(usageOf(name))
   process.exit(0)
 }
@@ -74,7 +76,8 @@ const program =
   name in fromSource
     ? ['--import', 'tsx', sourceOf(name)]
     : [join(root, 'test', 'bench', 'dist', `${name}.js`)]
-const { status } = spawnSync(process.execPath, [...program, ...args], {
+const command = name === 'python-tasks' ? [python.python, sourceOf(name)] : [process.execPath, ...program]
+const { status } = spawnSync(command[0], [...command.slice(1), ...args], {
   cwd: root,
   stdio: 'inherit',
   env: {

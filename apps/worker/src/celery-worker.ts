@@ -1,6 +1,5 @@
 /** `celeriac worker -A`: the worker of plain tasks, with the processes of a Celery application as its pool. */
 import { buildTopology, createBroker } from '@celeriac/broker'
-import { AppError } from '@celeriac/core'
 import { CeleryParent, describeCeleryTasks, type CeleryCommand } from '@celeriac/executors/celery'
 import { requireOperatorSystem } from '@celeriac/runtime/system'
 import path from 'node:path'
@@ -15,11 +14,11 @@ function chooseAppPython(given: string | null, env = process.env): string {
   return given ?? (env['CELERIAC_WHEEL_PYTHON'] || active)
 }
 
-/** Rejects with CONFIG_INVALID, EXECUTOR_UNAVAILABLE or BROKER_UNAVAILABLE. So does `stop`, if Python has ended by itself. */
+/** Rejects with CONFIG_INVALID, EXECUTOR_UNAVAILABLE or BROKER_UNAVAILABLE. `onLoss` reports that Python has ended by itself. */
 export async function startCeleryWorker(
   config: ConfigWithOptionalBroker,
   command: Omit<CeleryCommand, 'python'>,
-  options: DistributedOptions,
+  { onLoss, ...options }: DistributedOptions & { readonly onLoss: () => void },
 ): Promise<RunningWorker> {
   requireOperatorSystem('a worker for Python tasks', '')
   const { logger } = options
@@ -30,11 +29,10 @@ export async function startCeleryWorker(
   })
   parent.tell({ type: 'signal', name: 'worker_ready' })
   let isStopping = false
-  let loss: AppError | undefined
   void parent.ended.then((detail) => {
     if (isStopping) return
-    loss = new AppError('EXECUTOR_UNAVAILABLE', `the application's Python process has ended: ${detail}`)
-    logger.error(`${loss.message}; the worker stops`)
+    logger.error(`the application's Python process has ended: ${detail}; the worker stops`)
+    onLoss()
     options.onShutdown?.()
   })
   const end = async (how: 'stop' | 'abort'): Promise<void> => {
@@ -44,7 +42,6 @@ export async function startCeleryWorker(
     if (how === 'abort') setTimeout(() => parent.kill(), 5_000).unref()
     await worker[how]()
     await parent.stop()
-    if (loss !== undefined) throw loss
   }
   return { ...worker, stop: () => end('stop'), abort: () => end('abort') }
 }

@@ -130,7 +130,7 @@ def play_plain_calls():
             [named(f"part-{n}", shop.add.s(n, n)) for n in (1, 2)],
             named("body", shop.total.s()),
         ),
-        named("map", shop.add.starmap([(1, 2), (3, 4)])),
+        named("built-in", app.signature("celery.accumulate", (1, 2))),
     ):
         signature.delay()
     if HAS_DJANGO:
@@ -217,7 +217,8 @@ if HAS_DJANGO:
 is_listening = threading.Event()
 listener = threading.Thread(target=capture_events, args=(is_listening,), daemon=True)
 listener.start()
-assert is_listening.wait(ANSWER_S)
+while not is_listening.wait(0.1):
+    assert listener.is_alive()
 flags = ["-E", "-n", "shop@test", "-l", "INFO", *SETUP["flags"]]
 worker = subprocess.Popen([*sys.argv[1:], *flags], stdout=sys.stderr)
 try:

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { buildTopology, createBroker, historyQueue } from '@celeriac/broker'
 import { decodeHistoryBatch, type HistoryRecord } from '@celeriac/contracts/messages'
 import { silentLogger } from '@celeriac/runtime'
+import { Celeriac } from '@celeriac/tasks'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { patiently, useProbes } from './probe-rig.ts'
@@ -61,8 +62,9 @@ test('a child that crashes, hangs or floods its connection costs one call, and e
   expect(findEnds('declined')).toMatchObject([
     { exception_type: 'PermissionError', exception_message: '*** is wrong' },
   ])
-  const listed = await app.failures().list()
-  expect(JSON.stringify(listed)).toContain('PermissionError')
+  const onBroker = new Celeriac({ broker: names.broker })
+  onTestFinished(() => onBroker.stop())
+  expect((await onBroker.failures({ tag: 'tenant:acme' }).next()).value).toMatchObject({ id: 'declined' })
 
   const [url = ''] = /http:\S+\/metrics/.exec(worker.output) ?? []
   expect(await (await fetch(url)).text()).toMatch(/plain_tasks_finished_total\{.*outcome="failed".*\} 4/)

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { silentLogger } from '@celeriac/runtime'
 import { Celeriac } from '@celeriac/tasks'
 import { expect, onTestFinished, vi } from 'vitest'
 import { cliPath } from '../../support/processes.ts'
@@ -18,6 +19,7 @@ export async function useProbes(broker: BrokerKind) {
     backend: redis.url,
     keyPrefix: redis.keyPrefix,
     history: false,
+    logger: silentLogger(),
   })
   onTestFinished(async () => {
     await app.stop()

@@ -15,7 +15,7 @@ from shop import FOLDER, PREFIX, app
 from celeriac.history import install
 
 install(app, prefix=PREFIX, record_calls=False)
-signals.heartbeat_sent.connect(print)
+signals.heartbeat_sent.connect(lambda **_: None, weak=False)
 
 
 @inspect_command()

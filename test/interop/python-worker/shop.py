@@ -236,10 +236,11 @@ if "DJANGO_SETTINGS_MODULE" in os.environ:
     def open_connection(**_):
         connection.ensure_connection()
 
-    @connection_created.connect
     def note_connection(**_):
         if app.current_worker_task:
             note(app.current_worker_task.request.id, "connection_created")
+
+    connection_created.connect(note_connection)
 
     @task()
     def query(self):

@@ -17,10 +17,13 @@ import pandas as pd
 import pymysql
 import pytest
 from celery import Celery
+from celery.app.defaults import DEFAULTS
+from celery.worker.consumer import Consumer
 from celery.worker.request import Request
 from sklearn import ensemble, tree
 
 from celeriac.artifacts.models import ModelArtifact
+from celeriac.celery_worker import application
 from celeriac.errors import NotExplainable
 from celeriac.history.attempts import AttemptRecorder
 from celeriac.history.policies import Policies
@@ -64,6 +67,14 @@ def test_celery_calls_the_hooks_for_revoked_and_cancelled_tasks(app, monkeypatch
     getattr(request, method)(Mock())
     assert outcomes == [state]
     assert "history" not in caplog.text
+
+
+def test_celery_has_the_methods_and_settings_that_the_worker_for_python_tasks_names(app):
+    """A rename of these would go unnoticed: an override would never be called, and a setting never be refused."""
+    for method in ("on_init_blueprint", "install_platform_tweaks", "macOS_proxy_detection_workaround"):
+        assert hasattr(app.Worker, method)
+    assert hasattr(Consumer, "on_decode_error")
+    assert {*application.REFUSED_SETTINGS, *application.IGNORED_SETTINGS} <= set(DEFAULTS)
 
 
 @pytest.mark.parametrize("event", ["revoked", "cancelled"])

@@ -79,7 +79,8 @@ export const workerCommand: AddCommands = (program, cli) => {
             options: toCeleryOptions(flags, config, origins),
             keepsOutputClean: flags['json'] === true,
           }
-          worker = await startCeleryWorker({ ...config, drainTimeoutS }, celery, options)
+          const onLoss = (): void => cli.end('runFailed')
+          worker = await startCeleryWorker({ ...config, drainTimeoutS }, celery, { ...options, onLoss })
         },
         stop: async () => worker?.stop(),
         abort: async () => worker?.abort(),
