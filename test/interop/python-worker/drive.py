@@ -241,6 +241,11 @@ try:
         "an idle worker",
     )
     report["registered"] = inspect.registered()
+    queues = inspect.active_queues()["shop@test"]
+    report["queues"] = sorted(
+        (each["exchange"]["type"], each["routing_key"].removeprefix(PREFIX))
+        for each in queues
+    )
     report["conf"] = inspect.conf()["shop@test"]["accept_content"]
 finally:
     worker.terminate()

@@ -1,6 +1,6 @@
 /** Celery's inspect commands, with Celery's answers. */
 import { defined, pythonRepr, type TaskValue } from '@celeriac/celery'
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { Declaration, JsonObject, JsonValue } from '@celeriac/core'
 import { z } from 'zod'
 import { systemName } from '@celeriac/runtime/system'
 import { describeSchedule } from '../../schedules/task-schedule.ts'
@@ -43,7 +43,7 @@ export function inspectCommands(node: ControlledNode): Commands {
     clock: () => ({ clock: logicalClock.value }),
     active_queues: () => [
       // By Celery's convention there is an exchange of the queue's name, though senders use the default one.
-      ...(plain?.queues ?? []).map((name) => queueInfo(name, name)),
+      ...(plain?.queues ?? []).map((name) => queueInfo(name, name, node.app?.queueDeclarations?.get(name))),
       // Schedulers compare these answers with the broker's count of consumers, to learn whether a worker is silent.
       ...consumers.extensionQueues.map((name) => ({
         ...queueInfo(name, ''),
@@ -138,11 +138,11 @@ function statsOf({ consumers, logicalClock, clock, startedAt }: ControlledNode):
   }
 }
 
-const queueInfo = (name: string, exchange: string): JsonObject => ({
+const queueInfo = (name: string, exchange: string, declared?: Declaration): JsonObject => ({
   name,
   exchange: {
-    name: exchange,
-    type: 'direct',
+    name: declared?.exchanges?.[0]?.name ?? exchange,
+    type: declared?.exchanges?.[0]?.type ?? 'direct',
     arguments: null,
     durable: true,
     passive: false,
@@ -150,7 +150,7 @@ const queueInfo = (name: string, exchange: string): JsonObject => ({
     delivery_mode: null,
     no_declare: false,
   },
-  routing_key: name,
+  routing_key: declared?.bindings?.[0]?.routingKey ?? name,
   queue_arguments: null,
   binding_arguments: null,
   consumer_arguments: null,
