@@ -1,7 +1,5 @@
 """Loads an application as `celery worker` does, and refuses by name what this worker cannot do."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

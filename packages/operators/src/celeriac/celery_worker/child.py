@@ -1,7 +1,5 @@
 """A child of the pool. It starts and ends as one of Celery's prefork children does."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

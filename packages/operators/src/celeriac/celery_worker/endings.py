@@ -1,6 +1,4 @@
-"""Describes the end of a call to Node.js: its outcome, its acknowledgement, its events, and masked text for the history."""
-
-from __future__ import annotations
+"""Describes the end of a call to Node.js: its outcome, acknowledgement and events, and masked text for the history."""
 
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Describes the application to Node.js. `manifest.ts` has the schema."""
 
-from __future__ import annotations
-
 import math
 import ssl
 from collections.abc import Iterator
@@ -44,7 +42,7 @@ def describe_worker(worker: Any) -> Frame:
         "default_queue": conf.task_default_queue,
         "queues": [_describe_queue(queue, is_amqp) for queue in queues],
         "consumed": list(consumed),
-        "accept": sorted(prepare_accept_content(conf.accept_content)),
+        "accept": sorted(prepare_accept_content(conf.accept_content)),  # type: ignore[no-untyped-call]
         "concurrency": worker.concurrency,
         "prefetch_multiplier": 1 if conf.get("worker_disable_prefetch") else worker.prefetch_multiplier,
         "time_limit": worker.time_limit or None,

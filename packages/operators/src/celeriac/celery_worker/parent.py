@@ -1,6 +1,4 @@
-"""Celery's main process without its consumer: it imports the application, forks the children, and speaks for lost calls."""
-
-from __future__ import annotations
+"""Celery's main process without its consumer: it forks the children, and speaks for calls that have none."""
 
 import contextlib
 import json
@@ -84,7 +82,7 @@ class Parent:
                 os.close(descriptor)
             serve_calls(self._worker, lambda: connect(self._setup, role="control", child_id=frame["child_id"]))
 
-        # billiard runs the hooks by which kombu and Celery drop inherited connections. Logs and applications read name and index.
+        # billiard runs the hooks by which kombu and Celery drop inherited connections.
         child = get_context("fork").Process(target=run, daemon=True)
         child.name = child.name.replace("Process", "PoolWorker")
         taken = {each.index for each in self._children.values()}

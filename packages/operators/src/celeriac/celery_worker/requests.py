@@ -1,7 +1,5 @@
 """Gives a message to the task's own `Request`, and notes what that tells the broker and the monitors."""
 
-from __future__ import annotations
-
 import logging
 import os
 import time
@@ -26,7 +24,7 @@ from .endings import Ending, capture_error, unwrap_error
 logger = logging.getLogger("celery.worker.strategy")
 
 
-class Delivered(Message):  # type: ignore[misc]
+class Delivered(Message):
     """Node.js holds the delivery, and settles it when it has the end of the call."""
 
     ending: Ending
@@ -74,7 +72,7 @@ class Requests:
     def __init__(self, worker: Any) -> None:
         self.pool = InPlacePool()
         self._worker = worker
-        self._accept = prepare_accept_content(worker.app.conf.accept_content)
+        self._accept = prepare_accept_content(worker.app.conf.accept_content)  # type: ignore[no-untyped-call]
         self._classes: dict[str, Any] = {}
         worker.consumer.event_dispatcher = self
 
@@ -90,7 +88,7 @@ class Requests:
 
     def _handle(self, frame: Frame, act: Callable[[Any, Frame], None], after_fault: str) -> Frame:
         ending = self.pool.ending = Ending(self._worker.celeriac_policies, is_unread=frame.get("isUnread", False))
-        message = Delivered(frame["raw"], **frame["message"], accept=self._accept)
+        message = Delivered(frame["raw"], **frame["message"], accept=self._accept)  # type: ignore[no-untyped-call]
         message.ending = ending
         try:
             ending.request = self._read(message, ending)
