@@ -9,7 +9,7 @@ import type { ConfigWithOptionalBroker } from './worker-broker.ts'
 import { workerTopology } from './worker-queues.ts'
 
 /** The application's environment is the one that the command was installed in, or else the active one. */
-function chooseAppPython(given: string | null, env = process.env): string {
+function chooseAppPython(given: string | null, env: CeleryCommand['env']): string {
   const active = env['VIRTUAL_ENV'] ? path.join(env['VIRTUAL_ENV'], 'bin', 'python') : 'python3'
   return given ?? (env['CELERIAC_WHEEL_PYTHON'] || active)
 }
@@ -22,7 +22,8 @@ export async function startCeleryWorker(
 ): Promise<RunningWorker> {
   requireOperatorSystem('a worker for Python tasks', '')
   const { logger } = options
-  const parent = await CeleryParent.start({ ...command, python: chooseAppPython(config.python) }, logger)
+  const python = chooseAppPython(config.python, command.env)
+  const parent = await CeleryParent.start({ ...command, python }, logger)
   const worker = await startConsuming(parent, config, options).catch(async (error: unknown) => {
     await parent.stop()
     throw error

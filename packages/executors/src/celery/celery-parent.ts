@@ -11,6 +11,7 @@ import { parseManifest, refusal, type Manifest } from './manifest.ts'
 export interface CeleryCommand {
   /** The interpreter of the application's environment. */
   readonly python: string
+  readonly env: Readonly<Record<string, string | undefined>>
   /** As in `celery -A`. */
   readonly app: string
   /** Keyword arguments of Celery's `Worker`. The application's settings fill in the rest. */
@@ -66,11 +67,12 @@ export class CeleryParent {
     return parent
   }
 
-  private constructor({ python, app, options, keepsOutputClean }: CeleryCommand, server: RunnerSocket) {
+  private constructor(command: CeleryCommand, server: RunnerSocket) {
+    const { python, app, options, keepsOutputClean } = command
     const setup = { app, options, socket: server.path, token: server.token, worker_pid: process.pid }
     this.#server = server
     this.#process = spawn(python, ['-c', bootstrap, path.resolve(builtinAlgorithmsDir(), '../..')], {
-      env: { ...process.env, CELERIAC_CELERY_SETUP: JSON.stringify(setup) },
+      env: { ...command.env, CELERIAC_CELERY_SETUP: JSON.stringify(setup) },
       stdio: ['ignore', keepsOutputClean ? 2 : 1, 2],
       // Ctrl-C must reach only the worker, which lets the calls finish.
       detached: true,
@@ -91,7 +93,7 @@ export class CeleryParent {
         'EXECUTOR_UNAVAILABLE',
         `the application's Python process has ended: ${detail}`,
       )
-      for (const { reject } of this.#asked.splice(0)) reject(error)
+      for (const asked of this.#asked.splice(0)) asked.reject(error)
       for (const id of this.#children.keys()) this.#onExit(id, 'its parent has ended')
     })
   }

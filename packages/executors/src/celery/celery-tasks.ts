@@ -55,6 +55,7 @@ export async function describeCeleryTasks(
     ...defined({ limitStore: manifest.limit_store, keyPrefix: manifest.key_prefix }),
   }).forWorker()
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
+  const names = [...tasks.keys()].toSorted()
   const settler = new CelerySettler(parent, manifest.accept, logger)
   const pool = new ChildPool({
     isolation: 'process',
@@ -76,7 +77,7 @@ export async function describeCeleryTasks(
     plain: {
       app: {
         ...base,
-        tasks: { find: (name) => tasks.get(name) ?? null, names: () => [...tasks.keys()].toSorted() },
+        tasks: { find: (name) => tasks.get(name) ?? null, names: () => names, hasBuiltIns: true },
         codec: toleratingCodec(base.codec),
         settler,
         queueDeclarations: declarations,

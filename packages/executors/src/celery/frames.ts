@@ -10,15 +10,14 @@ import { headersSentAgain, undelayedRoutingKey } from '@celeriac/broker'
 import { crashesHeader, rescuesHeader, returnsHeader } from '@celeriac/celery'
 import type { Delivery, JsonObject } from '@celeriac/core'
 import { encodeFrame, FrameDecoder } from '@celeriac/python-pool'
-import { plainTaskMetricTable } from '@celeriac/queue'
-import { returnsOf } from '@celeriac/queue/worker'
+import { returnsOf, settledOutcomes } from '@celeriac/queue/worker'
 import { z } from 'zod'
 
 const shownFields = ['args', 'kwargs', 'result', 'exception_type', 'exception_message', 'traceback'] as const
 
 export const endSchema = z.object({
   kind: z.literal('settled'),
-  outcome: z.enum(plainTaskMetricTable.finished.labels.outcome),
+  outcome: z.enum(settledOutcomes),
   acknowledgement: z.enum(['ack', 'reject', 'requeue']),
   reason: z.string().nullable(),
   events: z.array(z.tuple([z.string(), z.record(z.string(), z.json())])),

@@ -5,7 +5,7 @@ import type { RunningWorker } from '@celeriac/worker/start'
 import { setFlagsFromString } from 'node:v8'
 import { chosenBrokerUrl } from '../../broker-config.ts'
 import { printJsonLine, type AddCommands } from '../../cli.ts'
-import { readSettings } from '../../config.ts'
+import { processEnv, readSettings } from '../../config.ts'
 import { defineCommand } from '../../define-command.ts'
 import { closeNewFiles } from '../../services/data-directory.ts'
 import { serviceLogger } from '../../services/process-logger.ts'
@@ -74,11 +74,8 @@ export const workerCommand: AddCommands = (program, cli) => {
           const { startCeleryWorker } = await import('@celeriac/worker/celery')
           const { origins } = loaded
           const drainTimeoutS = origins.drainTimeoutS === 'default' ? warmShutdownS : config.drainTimeoutS
-          const celery = {
-            app,
-            options: toCeleryOptions(flags, config, origins),
-            keepsOutputClean: flags['json'] === true,
-          }
+          const given = { app, env: processEnv(), options: toCeleryOptions(flags, config, origins) }
+          const celery = { ...given, keepsOutputClean: flags['json'] === true }
           const onLoss = (): void => cli.end('runFailed')
           worker = await startCeleryWorker({ ...config, drainTimeoutS }, celery, { ...options, onLoss })
         },

@@ -30,6 +30,10 @@ export class TaskEvents {
     return isNew
   }
 
+  isWanted({ options }: { readonly options: { readonly sendsEvents?: boolean } }): boolean {
+    return this.isEnabled && options.sendsEvents !== false
+  }
+
   send(type: TaskEvent['type'], uuid: string, fields?: JsonObject): void {
     if (!this.isEnabled) return
     const { worker, clock, logicalClock } = this.#node

@@ -59,13 +59,11 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
 export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   readonly held = new HeldTasks(this.options.worker)
   readonly revocations = new StoredRevocations(this.options)
-  readonly tasks: TaskRegistry = this.options.app.settler
-    ? this.options.app.tasks
-    : withBuiltIns(
-        this.options.app.tasks,
-        () => this.#deps,
-        (name) => this.durable?.findTask(name) ?? null,
-      )
+  readonly tasks: TaskRegistry = withBuiltIns(
+    this.options.app.tasks,
+    () => this.#deps,
+    (name) => this.durable?.findTask(name) ?? null,
+  )
   readonly rates = new RateLimits()
   readonly stamps = new RevokedStamps()
   /** Remote control sets these by the name of a task. They hold for later runs whose call sets none. */
@@ -253,10 +251,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     // A call that holds its key for its replacement has started in time.
     if (isExpired(call, clock) && !StoredCall.of(delivery)?.note.replaced)
       return this.#refuseCall(delivery, call, 'expired')
-    const task = this.tasks.find(call.task)
+    const task = this.options.app.settler?.accepts(delivery) === false ? null : this.tasks.find(call.task)
     if (this.durable?.awaitsOtherCode(task, call, delivery)) return this.#leave(this.durable, delivery, call)
-    if (task === null || this.options.app.settler?.accepts(delivery) === false)
-      return this.#refuseCall(delivery, call, 'unknown')
+    if (task === null) return this.#refuseCall(delivery, call, 'unknown')
     const received = this.held.hold(delivery, call, task, key)
     // A stored call has been through all of the following before.
     if (StoredCall.of(delivery) !== undefined) return this.#enqueue(received)
@@ -329,8 +326,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   #admit(received: PlainTask): void {
     const { call, task } = received
     const { events, clock } = this.options
-    if (events.isEnabled && task.options.sendsEvents !== false)
-      events.send('task-received', call.id, received.describeReceipt())
+    if (events.isWanted(task)) events.send('task-received', call.id, received.describeReceipt())
     const turn = this.rates.take(task, clock.now())
     if (turn.kind === 'now') return this.#enqueue(received)
     if (turn.kind === 'hold') return this.#schedule(received, turn.waitMs, () => this.#enqueue(received))

@@ -28,7 +28,7 @@ import type { TaskOutcome } from './metrics.ts'
 import { mayNeedNewerWorker, waitForNewerWorker } from './newer-worker.ts'
 import type { PlainTask } from './plain-task.ts'
 import { runFailureHook } from './settling/failure-hook.ts'
-import { hideEvent, reportEnd } from './settling/report-end.ts'
+import { settleInPython } from './settling/settle-in-python.ts'
 import { hideFailure } from './settling/sensitive-steps.ts'
 import {
   endedTask,
@@ -39,7 +39,6 @@ import {
   type Settlement,
   type TaskEnd,
 } from './settling/settlement.ts'
-import type { Settler } from './settling/settler.ts'
 import { StepRunner, type StepDeps } from './settling/step-runner.ts'
 import type { TimeLimits } from './time-limits.ts'
 
@@ -137,27 +136,9 @@ export class TaskRun implements JobHost {
   /** Tells the end of the task to all that wait for it, and then acknowledges it. Never rejects. */
   settle(end: TaskEnd, limitS: number | null = null): Promise<void> {
     const { settler } = this.#deps.app
-    if (settler !== undefined) return this.#settleInPython(settler, end, limitS)
+    const run = { pid: this.#pid, durationMs: this.#durationMs, limitS }
+    if (settler !== undefined) return settleInPython(end, this.#received, run, settler, this.#deps)
     return this.#tracer === null ? this.#settle(end, limitS) : this.#traced(() => this.#settle(end, limitS))
-  }
-
-  /** Python stores and publishes, and has its own log and spans. What is left is the history, the events and the message. */
-  async #settleInPython(settler: Settler, given: TaskEnd, limitS: number | null): Promise<void> {
-    const received = this.#received
-    const { events, delays, onEnded } = this.#deps
-    const end =
-      given.kind === 'settled' ? given : await reportEnd(settler, given, received, this.#pid, limitS)
-    const { outcome, acknowledgement } = end
-    const recording = this.#record({ outcome, acknowledgement, steps: [] }, end)
-    if (recording !== undefined) await recording
-    // Celery would requeue a call that rejects itself or kills its child without a pause, for ever.
-    if (acknowledgement === 'requeue' && !received.isWorkerStopping && !received.isAcknowledged)
-      await delays.returnRejected(received)
-    received.acknowledge(acknowledgement)
-    if (events.isEnabled)
-      for (const [type, fields] of end.events)
-        events.send(type as 'task-failed', received.id, this.#isSensitive ? hideEvent(fields, end) : fields)
-    onEnded(received, outcome)
   }
 
   async #settle(end: TaskEnd, limitS: number | null): Promise<void> {
@@ -339,7 +320,7 @@ export class TaskRun implements JobHost {
     received.startedAt = clock.now()
     if (task.options.acksLate === false) received.acknowledge('ack')
     this.#pid = pid
-    if (task.options.sendsEvents !== false) events.send('task-started', call.id)
+    if (events.isWanted(task)) events.send('task-started', call.id)
     // Nothing waits for this state, because the final one tells all that matters.
     if (task.options.trackStarted === true && !call.ignoreResult)
       this.updateState('STARTED', { pid, hostname: worker }).catch(() => undefined)

@@ -25,6 +25,7 @@ export function withBuiltIns(
   deps: () => StepDeps,
   findAnswer?: TaskRegistry['find'],
 ): TaskRegistry {
+  if (tasks.hasBuiltIns === true) return tasks
   const runs: Readonly<Record<string, Run>> = {
     'celery.ping': () => 'pong',
     'celery.accumulate': (args, kwargs) => accumulate(args, kwargs),

@@ -82,6 +82,8 @@ export interface RegisteredTask {
 
 /** The tasks that a worker knows. @internal */
 export interface TaskRegistry {
+  /** A Python application has Celery's own. */
+  readonly hasBuiltIns?: boolean
   find(name: string): RegisteredTask | null
   /** Sorted. */
   names(): readonly string[]

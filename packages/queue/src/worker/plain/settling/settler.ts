@@ -2,12 +2,15 @@
 import type { TaskCall, TaskValue } from '@celeriac/celery'
 import type { Delivery, Instant, JsonObject } from '@celeriac/core'
 import type { Acknowledgement } from '../../delivery/received-task.ts'
-import type { TaskOutcome } from '../metrics.ts'
+
+const withoutResult = ['revoked', 'ignored', 'rejected', 'returned'] as const
+export const settledOutcomes = ['succeeded', 'failed', 'retried', 'replaced', ...withoutResult] as const
+export type SettledOutcome = (typeof settledOutcomes)[number]
 
 /** The result is stored, and what follows the call is published. */
 export interface SettledEnd {
   readonly kind: 'settled'
-  readonly outcome: TaskOutcome
+  readonly outcome: SettledOutcome
   readonly acknowledgement: Acknowledgement
   /** Why the worker ended the call, in the history's words. */
   readonly reason: string | null
