@@ -93,6 +93,6 @@ export function suggestByMeaning(command: Command, message: string): string {
 function findFlag({ options, parent }: Command, word: string): string | undefined {
   const meant = flagSynonyms.get(word) ?? []
   // Celery takes the application before the command: `celery -A tasks worker`.
-  if (parent === null && meant.includes('--import')) return 'celeriac worker --import'
+  if (parent === null && meant.includes('--import')) return 'celeriac worker -A'
   return meant.find((flag) => options.some(({ long }) => long === flag))
 }

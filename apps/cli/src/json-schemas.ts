@@ -259,6 +259,8 @@ export const countedQueueSchema = pausedQueueSchema.extend({
 
 export const removedCallSchema = z.object({ queue: z.string(), task_id: z.string() })
 
+export const releasedSchema = z.object({ queue: z.string(), delayed: z.int(), limited: z.int().nullable() })
+
 export const replicatedSchema = z.object({
   queues: z.array(
     z.object({

@@ -284,6 +284,7 @@ test('what workers are asked over the broker too, here one of Python Celery', as
   await asked('call --wait', ['call', 'tasks.fail', '--args', '["bad"]', '--wait', '60'], 1)
   for (const name of ['counts', 'pause', 'resume'] as const)
     await asked(`queue ${name}`, ['queue', name, `${prefix}celery`])
+  await asked('queue release', ['queue', 'release', `${prefix}celery`])
   await asked('queue remove', ['queue', 'remove', `${prefix}celery`, 'none'])
   await asked('purge', ['purge', `${prefix}celery`, '--force'])
   const [connection, replicated] = [await amqp.connect(testAmqpUrl()), `${prefix}replicated`]

@@ -122,9 +122,8 @@ test.each([
   [['runs', '--sate', 'failed'], '--state'],
   [['standalone', '--oidc-isuer'], '--oidc-issuer'],
   [['start'], 'standalone'],
-  [['worker', '-A', 'tasks'], '--import'],
-  [['worker', '--app=tasks'], '--import'],
-  [['-A', 'tasks', 'worker'], 'celeriac worker --import'],
+  [['standalone', '--app=tasks'], '--import'],
+  [['-A', 'tasks', 'worker'], 'celeriac worker -A'],
 ])('%j suggests %s', async (args, suggestion) => {
   const { code, err } = await runCli(...args)
   expect(code).toBe(2)

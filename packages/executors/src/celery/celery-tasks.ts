@@ -125,6 +125,7 @@ function registerTask({ name, parameters, celeriac: { tags }, options }: Manifes
     name,
     parameterNames: parameters,
     isPositional: false,
+    sendsEvents: options.sendsEvents,
     options: { ...options, ...(tags && { tags: listTags }) },
     run: (): never => {
       throw new TypeError('a Python task runs only in its pool')

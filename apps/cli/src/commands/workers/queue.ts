@@ -42,12 +42,16 @@ export const queueCommands: AddCommands = (program, { io }) => {
         await withQueue(queue, flags, (each) => each[name]())
         printResult(io, flags, { queue, is_paused: name === 'pause' }, () => `${queue} is ${name}d`)
       })
-  add('release', 'return delayed and limited calls to the queue, to go back to Celery', {})
+  add('release', 'return delayed and limited calls to the queue, to go back to Celery', { json: 'released' })
     .examples('celeriac queue release celery')
     .action(async (queue: string, flags: QueueFlags) => {
       const { delayed, limited } = await withQueue(queue, flags, (each) => each.release())
-      io.out(`${delayed} delayed and ${limited ?? 0} limited calls are back in ${queue}`)
-      if (limited === null) io.out('if the workers had another limit store, name it with --result-backend')
+      printResult(io, flags, { queue, delayed, limited }, () => [
+        `${delayed} delayed and ${limited ?? 0} limited calls are back in ${queue}`,
+        ...(limited === null
+          ? ['if the workers had another limit store, name it with --result-backend']
+          : []),
+      ])
     })
   add('remove', 'revoke a call that has not started, or a durable call that waits', { json: 'removedCall' })
     .examples('celeriac queue remove celery album-7')

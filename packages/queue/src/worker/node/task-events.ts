@@ -30,8 +30,8 @@ export class TaskEvents {
     return isNew
   }
 
-  isWanted({ options }: { readonly options: { readonly sendsEvents?: boolean } }): boolean {
-    return this.isEnabled && options.sendsEvents !== false
+  isWanted(task: { readonly name: string; readonly sendsEvents?: boolean }): boolean {
+    return this.isEnabled && task.sendsEvents !== false
   }
 
   send(type: TaskEvent['type'], uuid: string, fields?: JsonObject): void {

@@ -44,8 +44,6 @@ export interface TaskOptions {
   readonly storeErrorsEvenIfIgnored?: boolean
   /** Store STARTED. @default false */
   readonly trackStarted?: boolean
-  /** Celery's `send_events`. @default true @internal */
-  readonly sendsEvents?: boolean
   /** @default the worker's */
   readonly isolation?: Isolation
   /** Answer a redelivered task whose result is stored without running it. @default true */
@@ -66,6 +64,8 @@ export interface RegisteredTask {
   fingerprint?(part?: 'limits'): string
   readonly name: string
   readonly options: TaskOptions
+  /** Celery's `send_events`. @default true */
+  readonly sendsEvents?: boolean
   /** As an errback: called with `(request, exception, traceback)` where the task failed, not published. */
   readonly takesFailure?: boolean
   /** Reads the arguments, with the input that a durable call has kept, and runs the task's `onFailure`. */
