@@ -25,8 +25,6 @@ export interface CeleryTasks {
 
 /** Node.js reads these formats, but only to show and tag a call. Python decides what is accepted. */
 const readableFormats = ['application/json', 'application/x-msgpack', 'application/x-yaml']
-/** This stands for Celery's multiplier 0, which means no limit. */
-const largestMultiplier = 1_000
 
 /** @throws AppError CONFIG_INVALID, or EXECUTOR_UNAVAILABLE if Python ends before it has loaded the application */
 export async function describeCeleryTasks(
@@ -87,7 +85,7 @@ export async function describeCeleryTasks(
       queues: manifest.consumed,
       isolation: 'process',
       pools: [pool],
-      prefetchMultiplier: manifest.prefetch_multiplier || largestMultiplier,
+      prefetchMultiplier: manifest.prefetch_multiplier || 1_000, // Celery's 0 means no limit.
       timeLimit: manifest.time_limit,
       softTimeLimit: manifest.soft_time_limit,
       sendsEvents: manifest.sends_events,

@@ -8,15 +8,15 @@ import { wholeNumber } from '../options.ts'
 
 type Values = Readonly<Record<string, unknown>>
 
-/** Each flag has the name of a keyword of Celery's `Worker`. Those without help change nothing here. */
+/** Each flag has the name of a keyword of Celery's `Worker`. The hidden ones change nothing here. */
 const listCeleryFlags = (): readonly Option[] => [
   new Option('-n, --hostname <name>', 'with -A: node name, as in Celery (default: celery@%h)'),
   new Option('-l, --loglevel <level>', "with -A: level of Python's log (default: WARNING)"),
   new Option('-f, --logfile <file>', "with -A: file of Python's log (default: standard error)"),
   new Option('-X, --exclude-queues <queues>', 'with -A: queues not to consume, separated by commas'),
   new Option('--max-memory-per-child <kib>', 'with -A: KiB that a child may keep').argParser(wholeNumber),
-  new Option('-O, --optimization <profile>').hideHelp(),
-  ...['gossip', 'mingle', 'heartbeat'].map((name) => new Option(`--without-${name}`).hideHelp()),
+  new Option('-O, --optimization <profile>', 'with -A: no effect').hideHelp(),
+  ...['gossip', 'mingle', 'heartbeat'].map((name) => new Option(`--without-${name}`, 'no effect').hideHelp()),
 ]
 
 /** A setting that is given overrides the application's. These have the name of its keyword, or of the one after the colon. */

@@ -116,7 +116,7 @@ class Requests:
                 body, headers, decoded, utc = convert(message, message.payload)
             else:
                 body, headers, decoded, utc = message.body, message.headers, False, app.uses_utc_timezone()
-            return self._find_class(name)(
+            return self._find_class(name, app.tasks[name])(
                 message,
                 on_ack=message.ack_log_error,
                 on_reject=message.reject_log_error,
@@ -137,12 +137,10 @@ class Requests:
                 return consumer.on_decode_error(message, error)
             return consumer.on_invalid_task(message.body, message, error)
 
-    def _find_class(self, name: str) -> Any:
+    def _find_class(self, name: str, task: Any) -> Any:
         if name not in self._classes:
-            app, hostname = self._worker.app, self._worker.hostname
-            task = app.tasks[name]
-            base = symbol_by_name(task.Request)
-            self._classes[name] = create_request_cls(base, task, self.pool, hostname, self, app=app)
+            base, worker = symbol_by_name(task.Request), self._worker
+            self._classes[name] = create_request_cls(base, task, self.pool, worker.hostname, self, app=worker.app)
         return self._classes[name]
 
     def _execute(self, request: Any, _frame: Frame) -> None:
