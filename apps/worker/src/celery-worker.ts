@@ -1,6 +1,11 @@
 /** `celeriac worker -A`: the worker of plain tasks, with the processes of a Celery application as its pool. */
 import { buildTopology, createBroker } from '@celeriac/broker'
-import { CeleryParent, describeCeleryTasks, type CeleryCommand } from '@celeriac/executors/celery'
+import {
+  CeleryParent,
+  describeCeleryTasks,
+  watchStockWorkers,
+  type CeleryCommand,
+} from '@celeriac/executors/celery'
 import { requireOperatorSystem } from '@celeriac/runtime/system'
 import path from 'node:path'
 import { checkQueueConcurrency } from './plain-tasks.ts'
@@ -54,7 +59,11 @@ async function startConsuming(
 ): Promise<RunningWorker> {
   const { logger } = options
   const { queuePrefix: prefix, autoscale } = config
-  const { nodeName, brokerUrl, concurrency, plain } = await describeCeleryTasks(parent, prefix, logger)
+  const { nodeName, brokerUrl, concurrency, limitedQueues, plain } = await describeCeleryTasks(
+    parent,
+    prefix,
+    logger,
+  )
   const topology = buildTopology({ prefix })
   const broker = createBroker({
     url: brokerUrl,
@@ -65,7 +74,7 @@ async function startConsuming(
     logger,
   })
   const queueConcurrency = checkQueueConcurrency(config.queueConcurrency, plain.queues)
-  return startOnOwnBroker(config, {
+  const worker = await startOnOwnBroker(config, {
     ...options,
     broker,
     topology,
@@ -79,4 +88,10 @@ async function startConsuming(
       operators: { byQueue: new Map(), predict: null, pool: null },
     },
   })
+  const stopWatching = watchStockWorkers(limitedQueues, broker, prefix, logger)
+  const end = (how: 'stop' | 'abort') => (): Promise<void> => {
+    stopWatching()
+    return worker[how]()
+  }
+  return { ...worker, stop: end('stop'), abort: end('abort') }
 }

@@ -8,9 +8,10 @@ import {
 import { defined, readTask, type MessageCodec } from '@celeriac/celery'
 import { messageOf, type Declaration, type JsonValue, type QueueSpec } from '@celeriac/core'
 import { Celeriac, ChildPool, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
-import { tasksPerSecond, unreadBody } from '@celeriac/queue/worker'
+import { tasksPerSecond, unreadBody, type AppLimits } from '@celeriac/queue/worker'
 import { stopNoticeMs, type Logger } from '@celeriac/runtime'
 import { CeleryChild } from './celery-child.ts'
+import { addLimits, readableFormats } from './celery-limits.ts'
 import type { CeleryParent } from './celery-parent.ts'
 import { CelerySettler } from './celery-settler.ts'
 import { refusal, type Manifest, type ManifestQueue, type ManifestTask } from './manifest.ts'
@@ -20,11 +21,9 @@ export interface CeleryTasks {
   /** It holds a password. */
   readonly brokerUrl: string
   readonly concurrency: number
+  readonly limitedQueues: readonly string[]
   readonly plain: PlainTasksOptions
 }
-
-/** Node.js reads these formats, but only to show and tag a call. Python decides what is accepted. */
-const readableFormats = ['application/json', 'application/x-msgpack', 'application/x-yaml']
 
 /** @throws AppError CONFIG_INVALID, or EXECUTOR_UNAVAILABLE if Python ends before it has loaded the application */
 export async function describeCeleryTasks(
@@ -52,6 +51,9 @@ export async function describeCeleryTasks(
     accept: ['json', ...readableFormats.filter((format) => manifest.accept.includes(format))],
     ...defined({ limitStore: manifest.limit_store, keyPrefix: manifest.key_prefix }),
   }).forWorker()
+  const limits = base.limits as AppLimits
+  const problems = addLimits(manifest, limits)
+  if (problems.length > 0) throw refusal(problems)
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
   const names = [...tasks.keys()].toSorted()
   const settler = new CelerySettler(parent, manifest.accept, logger)
@@ -72,6 +74,7 @@ export async function describeCeleryTasks(
     nodeName: manifest.hostname,
     brokerUrl: broker,
     concurrency: manifest.concurrency,
+    limitedQueues: manifest.limited_queues,
     plain: {
       app: {
         ...base,

@@ -10,7 +10,7 @@ import { headersSentAgain, undelayedRoutingKey } from '@celeriac/broker'
 import { crashesHeader, rescuesHeader, returnsHeader } from '@celeriac/celery'
 import type { Delivery, JsonObject } from '@celeriac/core'
 import { encodeFrame, FrameDecoder } from '@celeriac/python-pool'
-import { returnsOf, settledOutcomes } from '@celeriac/queue/worker'
+import { noteHeader, returnsOf, settledOutcomes } from '@celeriac/queue/worker'
 import { z } from 'zod'
 
 const shownFields = ['args', 'kwargs', 'result', 'exception_type', 'exception_message', 'traceback'] as const
@@ -59,8 +59,8 @@ export function writeFrame(socket: Socket, frame: object, delivery?: Delivery): 
   socket.write(Buffer.concat([head, delivery.body]))
 }
 
-/** `self.retry` would copy these counts to the next attempt. */
-const countingHeaders = [returnsHeader, crashesHeader, rescuesHeader]
+/** `self.retry` would copy these counts, and the limiter's note, to the next attempt. */
+const countingHeaders = [returnsHeader, crashesHeader, rescuesHeader, noteHeader]
 
 /** Gives the arguments of kombu's `Message`. */
 function describeMessage(delivery: Delivery): object {

@@ -1,5 +1,6 @@
 /** What the Python parent says about its application. `celeriac/celery_worker/manifest.py` writes it. */
 import { AppError } from '@celeriac/core'
+import { isRate } from '@celeriac/queue/worker'
 import { z } from 'zod'
 
 const seconds = z.number().positive().nullable()
@@ -19,12 +20,30 @@ const queueSchema = z.object({
   ),
 })
 
+const listOf = <Item extends z.ZodType>(item: Item) =>
+  z.preprocess((given) => [given ?? []].flat(), z.array(item))
+const unsupported = z.never('it is not supported for Python tasks').optional()
+const sharedLimit = { key: listOf(z.string()), name: z.string().min(1).optional() }
+const rate = z.union([z.string(), z.number()]).refine(isRate, 'write a rate above zero as 10/s, 100/m or 5/h')
+
+/** Celery's own code stores results and sends retries, so no call can answer for another or keep its place. */
+const optionSchema = z.strictObject({
+  tags: z.array(z.string()).optional(),
+  concurrency: listOf(z.strictObject({ ...sharedLimit, max: z.int32().positive(), ordered: unsupported })),
+  rate: listOf(z.strictObject({ ...sharedLimit, limit: rate })),
+  unique: unsupported,
+  debounce: unsupported,
+})
+
 const taskSchema = z.object({
   name: z.string(),
   /** The names of the positional parameters, without `self`. */
   parameters: z.array(z.string()),
   /** The task's option `celeriac`, which stock Celery ignores. */
-  celeriac: z.strictObject({ tags: z.array(z.string()).optional() }),
+  celeriac: optionSchema,
+  /** With that option, every named parameter and its default. */
+  defaults: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).nullable()),
+  serializer: z.string(),
   options: z.object({
     acksLate: z.boolean(),
     rejectOnWorkerLost: z.boolean(),
@@ -49,6 +68,7 @@ const manifestSchema = z.object({
   default_queue: z.string(),
   queues: z.array(queueSchema),
   consumed: z.array(z.string()),
+  limited_queues: z.array(z.string()),
   /** Content types. */
   accept: z.array(z.string()),
   concurrency: z.int().positive(),

@@ -1,5 +1,9 @@
 // The worker, and the parts from which another package builds a `WorkerExtension`.
 export { listenPrivately, type StopListening } from '../control/private-queue.ts'
+export type { AppLimits } from '../limits/app-limits.ts'
+export { noteHeader } from '../limits/call-note.ts'
+export { isRate } from '../limits/limit-options.ts'
+export type { LimitedDeclaration } from '../limits/task-limits.ts'
 export type { Room } from './delivery/paced-consumer.ts'
 export { isExpired, ReceivedTask } from './delivery/received-task.ts'
 export { copyOf, mostLostWorkers, returnsOf, returnUnspent } from './delivery/redelivery.ts'

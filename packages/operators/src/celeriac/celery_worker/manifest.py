@@ -1,5 +1,7 @@
 """Describes the application to Node.js. `manifest.ts` has the schema."""
 
+import contextlib
+import json
 import math
 import ssl
 from collections.abc import Iterator
@@ -9,6 +11,7 @@ from urllib.parse import urlencode
 from kombu.serialization import prepare_accept_content
 from kombu.transport.base import to_rabbitmq_queue_arguments
 
+from ..runtime.signatures import read_signature
 from . import Frame, Refusal
 from .application import list_own_commands, list_warnings
 
@@ -31,6 +34,7 @@ def describe_worker(worker: Any) -> Frame:
     backend = conf.result_backend
     # Parameters of the backend's URL are meant for Python's client.
     has_store = is_amqp and isinstance(backend, str) and backend.startswith("redis://") and "?" not in backend
+    has_store = has_store and not conf.get("celeriac_limit_store")
     return {
         "hostname": worker.hostname,
         "broker_url": broker_url,
@@ -42,6 +46,8 @@ def describe_worker(worker: Any) -> Frame:
         "default_queue": conf.task_default_queue,
         "queues": [_describe_queue(queue, is_amqp) for queue in queues],
         "consumed": list(consumed),
+        # This comes later, because routing adds missing queues to the application's.
+        "limited_queues": _list_limited_queues(app),
         "accept": sorted(prepare_accept_content(conf.accept_content)),  # type: ignore[no-untyped-call]
         "concurrency": worker.concurrency,
         "prefetch_multiplier": 1 if conf.get("worker_disable_prefetch") else worker.prefetch_multiplier,
@@ -61,10 +67,14 @@ def describe_worker(worker: Any) -> Frame:
 
 def _describe_task(task: Any, worker: Any) -> Frame:
     policy = worker.celeriac_policies.find(task.name)
+    option = getattr(task, "celeriac", None) or {}
     return {
         "name": task.name,
         "parameters": policy.parameter_names,
-        "celeriac": getattr(task, "celeriac", None) or {},
+        # Node.js can then name a value that is no JSON, such as a function.
+        "celeriac": json.loads(json.dumps(option, default=repr), parse_constant=str),
+        "defaults": dict(_list_defaults(task)) if option else {},
+        "serializer": task.serializer,
         "options": {
             "acksLate": bool(task.acks_late),
             "rejectOnWorkerLost": bool(task.reject_on_worker_lost),
@@ -76,6 +86,29 @@ def _describe_task(task: Any, worker: Any) -> Frame:
             "history": policy.is_recorded and _describe_history(policy),
         },
     }
+
+
+def _list_defaults(task: Any) -> Iterator[tuple[str, object]]:
+    for name, each in read_signature(task.run).parameters.items():
+        if each.kind not in (each.VAR_POSITIONAL, each.VAR_KEYWORD):
+            value = None if each.default is each.empty else each.default
+            yield name, value if value is None or isinstance(value, (str, int)) else str(value)
+
+
+def _list_limited_queues(app: Any) -> list[str]:
+    """Lists the routes of limited tasks, and the consumed queues without a route, which callers name themselves."""
+    options = {name: getattr(task, "celeriac", None) for name, task in app.tasks.items()}
+    limited = {name for name, each in options.items() if isinstance(each, dict) and {"concurrency", "rate"} & set(each)}
+    if not limited:
+        return []
+    routes = {}
+    for name, task in app.tasks.items():
+        # The application's router may need the arguments of a call.
+        with contextlib.suppress(Exception):
+            given = {"queue": task.queue} if getattr(task, "queue", None) else {}
+            routes[name] = app.amqp.router.route(given, name, (), {}, task)["queue"].name
+    free = set(routes.values()) - {routes.get(name) for name in limited} if limited <= set(routes) else set()
+    return sorted({*app.amqp.queues.consume_from, *routes.values()} - free)
 
 
 def _describe_history(policy: Any) -> Frame:

@@ -1,3 +1,4 @@
+import { toTaskError } from '@celeriac/celery'
 import { maskedValue, type JsonObject } from '@celeriac/core'
 import { isSensitiveCall } from '../../../history/shared-outcomes.ts'
 import type { TaskEvents } from '../../node/task-events.ts'
@@ -48,6 +49,9 @@ async function report(
   const tell = (reason: string, detail?: string | number | null): Promise<SettledEnd> =>
     settler.report(deliveries[0], { reason, detail, ...facts })
   if (end.kind === 'refused') return tell(end.reason)
+  // The limiter fails a call whose key it cannot read, or whose lease it has lost.
+  if (end.kind === 'failed')
+    return tell(startedAt ? 'worker_lost' : 'malformed', toTaskError(end.failure.exception, null).message)
   if (end.kind === 'killed' && end.reason === 'time_limit') return tell(end.reason, limitS)
   if (end.kind === 'killed' && end.reason === 'terminated') return tell(startedAt ? end.reason : 'revoked')
   if (isAcknowledged || (end.kind === 'lost' && !task.isWorkerStopping))
