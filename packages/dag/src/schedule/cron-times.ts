@@ -57,7 +57,7 @@ export function cronTimes(expression: string, timezone: string): DueTimes {
  * Looks further and further back, and forward from there: there is one set of rules for both directions. A span with far
  * too many due times is narrowed again, because an expression with seconds can have millions.
  */
-function lastTimes(next: DueTimes['next'], instant: Instant, count: number): readonly Instant[] {
+export function lastTimes(next: DueTimes['next'], instant: Instant, count: number): readonly Instant[] {
   const most = 4 * count + 100
   let [tooShortMs, tooLongMs] = [0, Infinity]
   for (let lookBackMs = hourMs; ;) {

@@ -1,4 +1,5 @@
 /** Due times without the rest of the package, for the task queue. */
+export { celeryCronTimes } from './celery-times.ts'
 export { cronProblem, cronTimes } from './cron-times.ts'
 export { intervalTimes } from './due-times.ts'
-export { timeZoneProblem, timeZoneWarning } from './time-zone-name.ts'
+export { isKnownTimeZone, timeZoneProblem, timeZoneWarning } from './time-zone-name.ts'

@@ -10,6 +10,7 @@ import { messageOf, type Declaration, type JsonValue, type QueueSpec } from '@ce
 import { Celeriac, ChildPool, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
 import { tasksPerSecond, unreadBody, type AppLimits } from '@celeriac/queue/worker'
 import { stopNoticeMs, type Logger } from '@celeriac/runtime'
+import { checkBeat, listBeatEntries } from './beat-entries.ts'
 import { CeleryChild } from './celery-child.ts'
 import { addLimits, readableFormats } from './celery-limits.ts'
 import type { CeleryParent } from './celery-parent.ts'
@@ -52,7 +53,7 @@ export async function describeCeleryTasks(
     ...defined({ limitStore: manifest.limit_store, keyPrefix: manifest.key_prefix }),
   }).forWorker()
   const limits = base.limits as AppLimits
-  const problems = addLimits(manifest, limits)
+  const problems = [...addLimits(manifest, limits), ...checkBeat(manifest, limits)]
   if (problems.length > 0) throw refusal(problems)
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
   const names = [...tasks.keys()].toSorted()
@@ -81,6 +82,7 @@ export async function describeCeleryTasks(
         tasks: { find: (name) => tasks.get(name) ?? null, names: () => names, hasBuiltIns: true },
         codec: toleratingCodec(base.codec),
         settler,
+        scheduleEntries: listBeatEntries(manifest, parent),
         queueDeclarations: declarations,
         listQueues: () => [...declarations.keys()],
         controlCommands: new Map(manifest.commands.map((method) => [method, forward(method)])),

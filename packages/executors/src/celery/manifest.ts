@@ -81,6 +81,11 @@ const manifestSchema = z.object({
   sends_events: z.boolean(),
   history,
   tasks: z.array(taskSchema),
+  /** The entries of `beat_schedule`, with -B. `when` is a cron expression, or seconds. */
+  schedules: z.array(
+    z.object({ name: z.string(), task: z.string(), when: z.union([z.string(), z.number()]) }),
+  ),
+  timezone: z.string(),
   commands: z.array(z.string()),
   warnings: z.array(z.string()),
 })

@@ -24,6 +24,9 @@ interface Firing {
 export const resentHeader = 'celeriac_resent'
 const idNamespace = '6f1d5c0e-8a47-4b39-9d52-3c7e0b6a41f8'
 
+export const identifyFiring = (key: string, dueAt: Instant): string =>
+  derivedId(`${key} ${dueAt}`, idNamespace)
+
 /**
  * Publishes the call of one due time. Its id and time are the same whichever worker sends it.
  * @throws AppError BROKER_UNROUTABLE, BROKER_UNAVAILABLE
@@ -32,7 +35,7 @@ export async function publishScheduledCall(
   { key, task, dueAt, isResent }: Firing,
   { app, destinations, publisher, clock }: ScheduledCallDeps,
 ): Promise<void> {
-  const newId = (): string => derivedId(`${key} ${dueAt}`, idNamespace)
+  const newId = (): string => identifyFiring(key, dueAt)
   const [step] = planApply(
     signature(task, [], {}).toJSON(),
     {},

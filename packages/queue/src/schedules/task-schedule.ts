@@ -1,3 +1,4 @@
+import type { DueTimes, Instant } from '@celeriac/core'
 import { z } from 'zod'
 
 /** When the workers call a task by themselves, without arguments. */
@@ -15,6 +16,16 @@ export type TaskSchedule =
       readonly cron?: never
       readonly timezone?: never
     }
+
+/** An entry of a Python application's `beat_schedule`. A task can have several. @internal */
+export interface ScheduleEntry {
+  /** It may hold arguments, so it is never shown. */
+  readonly name: string
+  readonly task: string
+  readonly text: string
+  readonly times: DueTimes
+  readonly publish: (id: string, dueAt: Instant) => Promise<unknown>
+}
 
 const expected = 'write either { cron, timezone } or { every: seconds }'
 const tenYearsS = 3_650 * 86_400

@@ -1,15 +1,17 @@
 import { AppError, isAppError, type TaskLimitStore } from '@celeriac/core'
 import { Loop, within, type Logger } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
+import { digest } from '../limits/declared-limits.ts'
 import type { OpenedLimitStore } from '../limits/store-link.ts'
 import { readSchedule } from './read-schedule.ts'
 import { refuseEviction } from './refuse-eviction.ts'
-import { ScheduleRecord } from './schedule-record.ts'
+import { ScheduleRecord, type ScheduleRecordDeps } from './schedule-record.ts'
 import { heartbeatMs, markMs, retryMs } from './schedule-state.ts'
-import { publishScheduledCall, type ScheduledCallDeps } from './scheduled-call.ts'
+import { identifyFiring, publishScheduledCall, type ScheduledCallDeps } from './scheduled-call.ts'
 import { describeSchedule } from './task-schedule.ts'
 
 interface Entry {
+  readonly task: string
   readonly record: ScheduleRecord
   readonly logger: Logger
   readonly loop: Loop
@@ -43,6 +45,12 @@ export class WorkerSchedules {
     const { tasks, schedules } = this.#deps.app
     if (schedules === undefined) return
     for (const name of tasks.names()) await this.#add(name)
+    for (const { name, task, text, times, publish } of this.#deps.app.scheduleEntries ?? []) {
+      const key = `schedule:${schedules.scope}:beat:${digest(name)}`
+      const send = async (dueAt: number): Promise<void> =>
+        void (await publish(identifyFiring(key, dueAt), dueAt))
+      this.#addEntry(key, task, { key, text, times, publish: send })
+    }
     if (this.#entries.size === 0 || this.#isStopping) return
     await this.#askStore((store) => store.readRecord('probe')).catch((error: unknown) => {
       if (!isAppError(error) || error.code !== 'STORE_UNAVAILABLE') throw error
@@ -64,7 +72,7 @@ export class WorkerSchedules {
         .catch((err: unknown) => logger.error({ err, task }, 'a schedule was not started'))
         .finally(() => (this.#starting -= 1))
     })
-    await Promise.all(app.tasks.names().map(run))
+    await Promise.all([...new Set([...app.tasks.names(), ...this.#entries.keys()])].map(run))
   }
 
   /** Lets a publication finish for a moment, because its mark would otherwise be sent again. Idempotent. */
@@ -86,16 +94,23 @@ export class WorkerSchedules {
     if (task === null || schedule === undefined) return null
     const [key, text] = [`schedule:${app.schedules?.scope}:${name}`, describeSchedule(schedule)]
     const logger = this.#deps.logger.child({ task: name, schedule: text })
-    const record = new ScheduleRecord({
+    return this.#addEntry(name, name, {
       key,
       text,
-      logger,
       times: await readSchedule(task, schedule, logger),
-      askStore: (ask) => this.#askStore(ask),
-      publish: (dueAt, isResent) =>
-        this.#limit(publishScheduledCall({ key, task: name, dueAt, isResent }, this.#deps), 'broker'),
+      publish: (dueAt, isResent) => publishScheduledCall({ key, task: name, dueAt, isResent }, this.#deps),
     })
-    const entry = { record, logger, loop: new Loop(), reportedAt: -Infinity }
+  }
+
+  #addEntry(name: string, task: string, schedule: Omit<ScheduleRecordDeps, 'logger' | 'askStore'>): Entry {
+    const logger = this.#deps.logger.child({ task, schedule: schedule.text })
+    const record = new ScheduleRecord({
+      ...schedule,
+      logger,
+      askStore: (ask) => this.#askStore(ask),
+      publish: (dueAt, isResent) => this.#limit(schedule.publish(dueAt, isResent), 'broker'),
+    })
+    const entry = { task, record, logger, loop: new Loop(), reportedAt: -Infinity }
     this.#entries.set(name, entry)
     return entry
   }
@@ -132,7 +147,7 @@ export class WorkerSchedules {
 
   async #openStore(): Promise<OpenedLimitStore> {
     const { app, logger } = this.#deps
-    const subject = `the schedule of ${[...this.#entries.keys()].join(', ')}`
+    const subject = `the schedule of ${[...this.#entries.values()].map(({ task }) => task).join(', ')}`
     if (app.limits?.hasStore !== true)
       throw new AppError(
         'CONFIG_INVALID',

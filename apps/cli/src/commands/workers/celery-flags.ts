@@ -15,6 +15,9 @@ const listCeleryFlags = (): readonly Option[] => [
   new Option('-f, --logfile <file>', "with -A: file of Python's log (default: standard error)"),
   new Option('-X, --exclude-queues <queues>', 'with -A: queues not to consume, separated by commas'),
   new Option('--max-memory-per-child <kib>', 'with -A: KiB that a child may keep').argParser(wholeNumber),
+  new Option('-B, --beat', "with -A: fire the application's beat_schedule; any number of workers may"),
+  new Option('-S, --scheduler <class>', "with -B: refused unless it is Celery's own").hideHelp(),
+  new Option('-s, --schedule <name>', 'with -B: no effect').hideHelp(),
   new Option('-O, --optimization <profile>', 'with -A: no effect').hideHelp(),
   ...['gossip', 'mingle', 'heartbeat'].map((name) => new Option(`--without-${name}`, 'no effect').hideHelp()),
 ]

@@ -14,6 +14,7 @@ from kombu.transport.base import to_rabbitmq_queue_arguments
 from ..runtime.signatures import read_signature
 from . import Frame, Refusal
 from .application import list_own_commands, list_warnings
+from .beat import Beat
 
 _AMQP_SCHEMES = {"amqp": "amqp", "pyamqp": "amqp", "librabbitmq": "amqp", "amqps": "amqps"}
 _REDIS_SCHEMES = ("redis", "rediss", "redis+socket", "sentinel")
@@ -22,7 +23,7 @@ _PUBLISHING_OPTIONS = ("max_retries", "interval_", "confirm_publish", "connect_r
 _QUEUE_LIMITS = ("expires", "message_ttl", "max_length", "max_length_bytes", "max_priority")
 
 
-def describe_worker(worker: Any) -> Frame:
+def describe_worker(worker: Any, beat: Beat | None) -> Frame:
     app, conf = worker.app, worker.app.conf
     broker_url = _find_broker_url(conf)
     is_amqp = broker_url.startswith("amqp")
@@ -59,7 +60,9 @@ def describe_worker(worker: Any) -> Frame:
         "sends_events": bool(worker.task_events),
         "history": _describe_history(worker.celeriac_policies.undeclared),
         "tasks": [_describe_task(task, worker) for task in app.tasks.values()],
-        "warnings": list(list_warnings(app, worker.options)),
+        "schedules": beat.describe() if beat else [],
+        "timezone": str(app.timezone),
+        "warnings": [*list_warnings(app, worker.options), *(beat.list_warnings() if beat else ())],
         # These answers need the application's own objects.
         "commands": ["conf", "dump_conf", "report", *list_own_commands()],
     }

@@ -20,6 +20,7 @@ from celery.worker.control import Panel
 from ..runtime.frames import MAX_RESULT_BYTES, Connection
 from . import Frame, connect
 from .application import load_worker
+from .beat import Beat
 from .child import serve_calls
 from .manifest import describe_worker
 from .requests import Requests
@@ -29,8 +30,11 @@ logger = logging.getLogger("celery.worker")
 
 class Parent:
     def __init__(self, link: Connection, setup: Frame) -> None:
+        # With these options, Celery's worker would build its own beat.
+        fires, scheduler, _ = (setup["options"].pop(name, None) for name in ("beat", "scheduler", "schedule"))
         self._worker = load_worker(setup)
-        link.send("answer", limit=MAX_RESULT_BYTES, value=describe_worker(self._worker))
+        beat = Beat(self._worker.app, scheduler) if fires else None
+        link.send("answer", limit=MAX_RESULT_BYTES, value=describe_worker(self._worker, beat))
         self._link = link
         self._setup = setup
         self._children: dict[str, Any] = {}
@@ -40,6 +44,7 @@ class Parent:
             "report": Requests(self._worker).report,
             "signal": self._send_signal,
             "control": self._control,
+            **({"fire": beat.fire} if beat else {}),
         }
 
     def serve(self) -> None:

@@ -4,7 +4,6 @@ import type { Declaration, JsonObject, JsonValue } from '@celeriac/core'
 import { z } from 'zod'
 import { systemName } from '@celeriac/runtime/system'
 import { describeSchedule } from '../../schedules/task-schedule.ts'
-import type { Consumers } from '../consumers.ts'
 import type { TaskOptions } from '../plain/app/registered-task.ts'
 import { flag, idsSchema, nok, ok, type Commands, type ControlledNode } from './controlled-node.ts'
 import { helloSchema } from './greetings.ts'
@@ -21,7 +20,7 @@ export function inspectCommands(node: ControlledNode): Commands {
   const active: ControlCommand = () => consumers.held('active').map((task) => task.info())
   const reserved: ControlCommand = () => consumers.held('reserved').map((task) => task.info())
   const scheduled: ControlCommand = () => [...(plain?.scheduled() ?? [])]
-  const registered: ControlCommand = (given) => registeredTasks(consumers, registeredSchema.parse(given))
+  const registered: ControlCommand = (given) => registeredTasks(node, registeredSchema.parse(given))
   const revokedIds: ControlCommand = () => revoked.all()
   const conf: ControlCommand = () => ({ ...node.app?.conf, worker_concurrency: consumers.concurrency })
   return {
@@ -66,7 +65,7 @@ export function inspectCommands(node: ControlledNode): Commands {
 }
 
 function registeredTasks(
-  { plain, extensions }: Consumers,
+  { consumers: { plain, extensions }, app }: ControlledNode,
   { taskinfoitems, builtins }: z.output<typeof registeredSchema>,
 ): JsonValue {
   const items = taskinfoitems ?? ['rate_limit', 'schedule']
@@ -87,7 +86,10 @@ function registeredTasks(
     })
     return shown.length === 0 ? name : `${name} [${shown.join(' ')}]`
   }
-  return [...extensions.flatMap(({ taskNames = [] }) => taskNames), ...names.map(info)].sort()
+  // Each entry has a line of its own, which a plain list of tasks must not get.
+  const entries = taskinfoitems?.includes('schedule') === true ? (app?.scheduleEntries ?? []) : []
+  const scheduled = entries.map(({ task, text }) => `${task} [schedule=${text}]`)
+  return [...extensions.flatMap(({ taskNames = [] }) => taskNames), ...names.map(info), ...scheduled].sort()
 }
 
 /** What Celery's clients can ask of a task (`inspect registered rate_limit max_retries`), under Celery's names. */

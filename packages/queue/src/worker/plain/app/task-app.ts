@@ -4,6 +4,7 @@ import type { Logger } from '@celeriac/runtime'
 import type { HistorySettings } from '../../../history/history-options.ts'
 import type { AppLimits } from '../../../limits/app-limits.ts'
 import type { ResultBackend, RevocationScope } from '../../../result/result-backend.ts'
+import type { ScheduleEntry } from '../../../schedules/task-schedule.ts'
 import type { Settler } from '../settling/settler.ts'
 import type { TaskRegistry } from './registered-task.ts'
 
@@ -47,6 +48,7 @@ export interface TaskApp {
     /** Reports each task that is declared later, until the returned function is called. */
     watchTasks(onTask: (name: string) => void): () => void
   }
+  readonly scheduleEntries?: readonly ScheduleEntry[]
   /** With this, the tasks are Python's. The worker runs none of its own, and never stores or publishes for a call. */
   readonly settler?: Settler
   readonly hooks?: WorkerHooks
