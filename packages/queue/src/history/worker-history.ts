@@ -43,6 +43,8 @@ export interface WorkerHistoryOptions extends HistorySenderOptions, CallRecordsO
 
 /** A task that runs for this long is recorded as running. */
 const longTaskMs = 1_000
+/** The broker has forgotten an acknowledged task, so its record is sent sooner. Quicker tasks still cost none. */
+const acknowledgedTaskMs = 100
 
 const endStates: Partial<Record<Settlement['outcome'], CallRecord['state']>> = {
   succeeded: 'succeeded',
@@ -76,6 +78,7 @@ export class WorkerHistory {
   readonly #journals = new WeakMap<PlainTask, JournalState>()
   readonly #progress = new WeakMap<PlainTask, TaskValue>()
   #cancelWatch: (() => void) | null = null
+  #cancelAcknowledgedWatch: (() => void) | null = null
 
   constructor(options: WorkerHistoryOptions) {
     this.policies = new HistoryPolicies(options.settings, options.tasks)
@@ -95,6 +98,7 @@ export class WorkerHistory {
 
   noteStarted(task: PlainTask): void {
     this.#track(task, 'running')
+    if (task.task.options.acksLate === false) this.#watchAcknowledged()
   }
 
   /** A handler has not ended at once. One timer watches all tasks, and only while some run. */
@@ -210,6 +214,7 @@ export class WorkerHistory {
 
   stop(): Promise<void> {
     this.#cancelWatch?.()
+    this.#cancelAcknowledgedWatch?.()
     this.failures?.stop()
     return all(this.#sender.stop(), this.records.flush())
   }
@@ -263,6 +268,28 @@ export class WorkerHistory {
 
   #addNextAttempt(task: PlainTask, end: Extract<TaskEnd, { kind: 'retry' }>): void {
     this.#sender.add(() => nextAttemptRecord(task, end, this.#clock.now()))
+  }
+
+  #watchAcknowledged(): void {
+    const after = this.#options.after ?? afterUnref
+    this.#cancelAcknowledgedWatch ??= after(acknowledgedTaskMs, this.#recordAcknowledgedTasks)
+  }
+
+  /** Sampling may put off such a record, but only until the task is a long one. */
+  readonly #recordAcknowledgedTasks = (): void => {
+    this.#cancelAcknowledgedWatch = null
+    const now = this.#clock.now()
+    for (const task of this.#options.active()) {
+      if (task.task.options.acksLate !== false || task.running === null || this.#running.has(task)) continue
+      if (!this.policies.of(task.name).isRecorded) continue
+      const ranMs = now - (task.startedAt ?? now)
+      const isDue =
+        ranMs >= longTaskMs || (ranMs >= acknowledgedTaskMs && this.#isSampled(task, 'running', now))
+      if (isDue && this.#sender.takesRecords) {
+        this.#running.add(task)
+        if (this.#add(task, 'running')) void this.#sender.flush()
+      } else this.#watchAcknowledged()
+    }
   }
 
   readonly #recordLongTasks = (): void => {

@@ -68,7 +68,9 @@ export function taskRecord(
 ): Mutable<HistoryRecord> {
   const [delivery] = task.deliveries
   const isSmall = delivery.body.byteLength <= historyLimits.messageBody
-  const keepsMessage = retryableStates.has(state)
+  // If the worker dies, the record of its start is all that is left of an acknowledged call.
+  const isAtRisk = state === 'running' && task.isAcknowledged
+  const keepsMessage = retryableStates.has(state) || isAtRisk
   const call = readSentCall(task, codec)
   const display = new CallDisplay(call, policies, keepsMessage ? 'message' : 'display')
   if (task.hasPrivateOutcome) display.hideOutput()
@@ -84,18 +86,21 @@ export function taskRecord(
   if (typeof retryOf === 'string') record.retry_of = toName(retryOf)
   if (task.startedAt !== null && state !== 'waiting') record.started_at = task.startedAt
   if (progress !== undefined) record.result = display.result(progress)
-  if (ending === undefined) return record
-  const { end, failure, runtimeMs } = ending
-  if (task.startedAt !== null) record.runtime_ms = runtimeMs
-  if (end.kind === 'returned' && state === 'succeeded') record.result = display.result(end.value)
-  if (failure)
-    Object.assign(record, display.failure(failure, end.kind === 'refused' || end.kind === 'killed'))
-  if (end.kind === 'settled') Object.assign(record, end.shown)
-  record.reason = reasonOf(end, task)
+  if (ending !== undefined) {
+    const { end, failure, runtimeMs } = ending
+    if (task.startedAt !== null) record.runtime_ms = runtimeMs
+    if (end.kind === 'returned' && state === 'succeeded') record.result = display.result(end.value)
+    if (failure)
+      Object.assign(record, display.failure(failure, end.kind === 'refused' || end.kind === 'killed'))
+    if (end.kind === 'settled') Object.assign(record, end.shown)
+    record.reason = reasonOf(end, task)
+  } else if (!isAtRisk) return record
   if (!keepsMessage) return record
   const { withheld } = display.secrets
-  const notes =
-    failures && state !== 'revoked' ? { [callKeyHeader]: callKeyOf(task.call), [journalHeader]: true } : {}
+  // The journal cannot finish the chord of a lost call, or one that Celery's own code counts.
+  const isJournalled =
+    failures && state !== 'revoked' && ending !== undefined && ending.end.kind !== 'settled'
+  const notes = isJournalled ? { [callKeyHeader]: callKeyOf(task.call), [journalHeader]: true } : {}
   record.message =
     withheld === null && isSmall
       ? storedMessage(delivery, { ...describeForRetry(task), ...notes })
