@@ -37,7 +37,7 @@ export async function openShop({
   flags = ['-c', '2'],
   ...rest
 }: Play) {
-  const [names, redis] = [await ownNames(['urgent'], broker), await useTestRedis()]
+  const [names, redis] = [await ownNames(['urgent', 'celeriac.copies.urgent'], broker), await useTestRedis()]
   const folder = await mkdtemp(join(tmpdir(), 'celeriac-shop-'))
   const setup = {
     ...rest,

@@ -1,30 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { buildTopology, createBroker, historyQueue } from '@celeriac/broker'
-import { decodeHistoryBatch, type HistoryRecord } from '@celeriac/contracts/messages'
-import { silentLogger } from '@celeriac/runtime'
 import { Celeriac } from '@celeriac/tasks'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
-import { patiently, useProbes } from './probe-rig.ts'
-
-async function recordHistory(names: { broker: string; prefix: string }): Promise<HistoryRecord[]> {
-  const topology = { ...buildTopology(names), exchanges: [], queues: [], bindings: [] }
-  const broker = createBroker({ url: names.broker, topology, name: 'recorder', logger: silentLogger() })
-  await broker.start()
-  onTestFinished(() => broker.stop())
-  await broker.declare({ queues: [historyQueue(names)] })
-  const records: HistoryRecord[] = []
-  await broker.consume({
-    queue: historyQueue(names).name,
-    prefetch: 100,
-    onDelivery: (delivery) => {
-      records.push(...decodeHistoryBatch(delivery).records)
-      delivery.ack()
-    },
-  })
-  return records
-}
+import { patiently, recordHistory, useProbes } from './probe-rig.ts'
 
 /** A process that nobody has reaped has no command line. */
 function isRunning(pid: string): boolean {
@@ -38,7 +17,7 @@ function isRunning(pid: string): boolean {
 
 test('a child that crashes, hangs or floods its connection costs one call, and each call is recorded once', async () => {
   const { app, names, folder, start } = await useProbes('redis')
-  const records = await recordHistory(names)
+  const { records } = await recordHistory(names)
   const worker = await start()
   const call = async (taskId: string, task: string, args: (string | boolean)[], options = {}) =>
     (await app.sendTask(task, args, {}, { taskId, ...options })).get({ timeout: 120 }).catch(String)

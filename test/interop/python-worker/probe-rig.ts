@@ -1,5 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { buildTopology, createBroker, historyQueue } from '@celeriac/broker'
+import { decodeHistoryBatch, type HistoryRecord } from '@celeriac/contracts/messages'
 import { silentLogger } from '@celeriac/runtime'
 import { Celeriac } from '@celeriac/tasks'
 import { expect, onTestFinished, vi } from 'vitest'
@@ -48,4 +50,22 @@ export async function useProbes(broker: BrokerKind) {
     return worker
   }
   return { ...shop, app, run, launch, start }
+}
+
+export async function recordHistory(names: { broker: string; prefix: string }) {
+  const topology = { ...buildTopology(names), exchanges: [], queues: [], bindings: [] }
+  const broker = createBroker({ url: names.broker, topology, name: 'recorder', logger: silentLogger() })
+  await broker.start()
+  onTestFinished(() => broker.stop())
+  await broker.declare({ queues: [historyQueue(names)] })
+  const records: HistoryRecord[] = []
+  await broker.consume({
+    queue: historyQueue(names).name,
+    prefetch: 100,
+    onDelivery: (delivery) => {
+      records.push(...decodeHistoryBatch(delivery).records)
+      delivery.ack()
+    },
+  })
+  return { records, broker }
 }
