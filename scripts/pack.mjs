@@ -58,12 +58,12 @@ try {
   for (const path of copied) if (!full.paths.has(path)) rmSync(join(directory, path))
   const wheel = writeWheel(directory, manifest, destination)
   printSize(basename(wheel.file), wheel)
-  const plugins = writeCeleryWheel(manifest, destination)
+  const plugins = writeCeleryWheel(manifest, destination, directory)
   printSize(basename(plugins.file), plugins)
   console.log(`next, in your project: npm install ${full.file}`)
   console.log(`or, for tasks only:    npm install ${tasks.file}`)
   console.log(`or, for Python:        pip install ${wheel.file}`)
-  console.log(`or, beside Celery:     pip install ${plugins.file}`)
+  console.log(`or, for Celery tasks:  pip install ${plugins.file}`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })
 }

@@ -18,26 +18,39 @@ const unused =
  * @returns {{ file: string, size: number, unpackedSize: number, entryCount: number }}
  */
 export function writeWheel(directory, manifest, destination) {
+  const sources = join(directory, 'packages/operators/src/celeriac')
+  const files = new Map(
+    listFiles(sources).map((name) => [`celeriac/${name}`, readFileSync(join(sources, name))]),
+  )
+  for (const [path, bytes] of readPlatform(directory, platform)) files.set(path, bytes)
+  return zipWheel(`celeriac-${manifest.version}`, files, describeWheel(manifest), destination)
+}
+
+/**
+ * Reads the command, the npm package and its dependencies, as files of a Python package.
+ * @param {string} directory the files of the full npm package
+ * @param {string} into the name of the Python package
+ * @returns {Map<string, Buffer>}
+ */
+export function readPlatform(directory, into) {
   const files = new Map()
   const add = (folder, target, isWanted = (_path) => true) => {
     for (const name of listFiles(folder))
       if (isWanted(`${target}/${name}`)) files.set(`${target}/${name}`, readFileSync(join(folder, name)))
   }
-  add(join(directory, 'packages/operators/src/celeriac'), 'celeriac')
-  add(join(root, 'apps/cli/wheel', platform), platform)
-  add(directory, platform, (path) => !path.endsWith('.d.ts'))
+  add(join(root, 'apps/cli/wheel', platform), into)
+  add(directory, into, (path) => !path.endsWith('.d.ts'))
   for (const [folder, { os, cpu }] of lockedDependencies(root)) {
     // It stands in for Python, which a wheel always has.
     if (folder === 'node_modules/pyodide') continue
     if (os || cpu)
       throw new Error(`${folder} runs only on some systems, so the wheel cannot have the tag ${tag}`)
-    add(join(root, folder), `${platform}/${folder}`, (path) => !unused.test(path))
+    add(join(root, folder), `${into}/${folder}`, (path) => !unused.test(path))
   }
   const native = [...files.keys()].find((path) => path.endsWith('.node'))
   if (native !== undefined)
     throw new Error(`${native} is native code, so the wheel cannot have the tag ${tag}`)
-
-  return zipWheel(`celeriac-${manifest.version}`, files, describeWheel(manifest), destination)
+  return files
 }
 
 /**

@@ -28,7 +28,7 @@ async function createOnce(
 /** The packages as `npm run pack` makes them, in a folder that it has to create. */
 export async function packCheckout(
   projects: Projects,
-): Promise<{ full: string; tasks: string; wheel: string }> {
+): Promise<{ full: string; tasks: string; wheel: string; lightWheel: string }> {
   const destination = await createOnce(projects, 'packages', (folder) =>
     projects.run(root, 'npm', ['run', 'pack', '--', folder]),
   )
@@ -42,5 +42,6 @@ export async function packCheckout(
     full: find(/^celeriac-\d.*\.tgz$/),
     tasks: find(/^celeriac-tasks-.*\.tgz$/),
     wheel: find(/^celeriac-.*-py3-none-any\.whl$/),
+    lightWheel: find(/^celeriac_celery-.*\.whl$/),
   }
 }

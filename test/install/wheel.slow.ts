@@ -1,8 +1,9 @@
 /** `pip install` is enough: the wheel in a new environment, with only Node.js and the system's programs on the PATH. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { useTestRedis } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Console, startBrowser } from '../support/browser.ts'
 import { freePort } from '../support/processes.ts'
@@ -11,6 +12,7 @@ import { Projects } from './project.ts'
 
 const env: Record<string, string> = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` }
 let projects: Projects
+let wheels: { wheel: string; lightWheel: string }
 
 const program = (name: string): string => join(projects.directory, 'venv', 'bin', name)
 const run = async (name: string, ...args: string[]): Promise<string> =>
@@ -18,12 +20,57 @@ const run = async (name: string, ...args: string[]): Promise<string> =>
 
 beforeAll(async () => {
   projects = await Projects.create()
-  const { wheel } = await packCheckout(projects)
+  wheels = await packCheckout(projects)
   await projects.run(projects.directory, process.env['CELERIAC_PYTHON'] ?? 'python3', ['-m', 'venv', 'venv'])
-  await run('pip', 'install', '--no-compile', wheel)
 }, 900_000)
 
 afterAll(() => projects.remove())
+
+const shop = `
+import os, sys
+from celery import Celery
+from celeriac.history import install
+app = Celery("shop", broker=os.environ["SHOP_BROKER"], backend="file://results")
+app.conf.beat_schedule = {"often": {"task": "shop.greet", "schedule": 1, "args": ["acme"]}}
+app.conf.broker_transport_options = {"global_keyprefix": os.environ["SHOP_PREFIX"]}
+install(app)
+
+@app.task(celeriac={"concurrency": {"key": "tenant", "max": 1}})
+def greet(tenant):
+    print(f"hello {tenant} from {sys.prefix}")
+`
+
+/** Runs a limited task on its schedule, and stops the worker. */
+async function expectWorker(): Promise<void> {
+  const redis = await useTestRedis()
+  await writeFile(join(projects.directory, 'shop.py'), shop)
+  await mkdir(join(projects.directory, 'results'), { recursive: true })
+  const worker = spawn(program('celeriac'), ['worker', '-A', 'shop', '-B', '-c', '1', '--http-port', '0'], {
+    cwd: projects.directory,
+    env: { ...projects.environment, ...env, SHOP_BROKER: redis.url, SHOP_PREFIX: redis.keyPrefix },
+  })
+  const closed = once(worker, 'close')
+  let printed = ''
+  for (const stream of [worker.stdout, worker.stderr]) stream.on('data', (text) => (printed += text))
+  try {
+    await vi.waitFor(() => expect(printed).toMatch(/hello acme from \S+\/venv|^error/m), { timeout: 120_000 })
+  } finally {
+    worker.kill('SIGTERM')
+    await closed
+    await redis.close()
+  }
+  expect(await closed, printed).toEqual([0, null])
+}
+
+// The later tests use the environment that this one leaves.
+test('the light wheel runs Celery tasks without the scientific stack, and yields to the full wheel', async () => {
+  await run('pip', 'install', '--no-compile', wheels.lightWheel, 'celery[redis]')
+  expect(await run('pip', 'freeze')).not.toMatch(/scikit|duckdb|pyarrow|numpy|pandas/i)
+  await expectWorker()
+  await run('pip', 'install', '--no-compile', wheels.wheel)
+  await run('pip', 'install', '--no-compile', '--force-reinstall', '--no-deps', wheels.lightWheel)
+  await expectWorker()
+}, 900_000)
 
 // The environment has a newer wcwidth, which must not hide the one that the step asks for.
 const flow = `

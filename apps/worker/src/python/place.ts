@@ -45,7 +45,8 @@ export function environmentDirectories(
   const versions = (hashes['requirements.lock'] ?? '').slice(0, 12)
   const shared = path.join(caches, 'celeriac', `python-${versions}`)
   const own = path.join(root, '.venv')
-  const isPackage = path.basename(path.dirname(root)) === 'node_modules'
+  const isPackage =
+    path.basename(path.dirname(root)) === 'node_modules' || root.endsWith('_celeriac_celery_platform')
   return isPackage ? [shared, own] : [own, shared]
 }
 
