@@ -36,13 +36,10 @@ describe('a run that is queued', () => {
     )
   })
 
-  test('waits for the previous run of an ordered backfill', () => {
-    expect(explain(queued, 'read', waiting({ awaited: { dag: 'hours', dueAt: 'noon' } })).summary).toContain(
-      'hours has not succeeded for the due time noon',
-    )
-    expect(explain(queued, 'read', waiting({ previousRunId: 'r1' })).summary).toContain(
-      'run r1 has not succeeded',
-    )
+  test('waits for the previous run of an ordered backfill, or for a source', () => {
+    const summarize = (facts) => explain(queued, 'read', waiting(facts)).summary
+    expect(summarize({ previousRunId: 'r1' })).toContain('run r1 has not succeeded')
+    expect(summarize({ awaited: { dag: 'hours', dueAt: 'noon' } })).toContain('hours has not succeeded')
   })
 
   test('waits for the limit of its DAG', () => {

@@ -12,6 +12,7 @@ from celery.utils.nodenames import default_nodename, host_format
 from celery.worker.control import Panel
 
 from ..history.calls import add_nesting_header
+from ..history.chords import hook_failed_chords
 from ..history.policies import Policies
 from ..history.sensitive_calls import SensitiveCalls
 from . import Frame, Refusal
@@ -82,6 +83,8 @@ def load_worker(setup: Frame) -> Any:
 
 def _prepare_history(app: Any) -> Policies:
     if hasattr(app, "celeriac_policies"):
+        # The body of a failed chord is never sent, so Node.js cannot record it.
+        hook_failed_chords(app, app.celeriac_policies, app.celeriac_history)
         return app.celeriac_policies  # type: ignore[no-any-return]
     policies = Policies(app, 100, ())
     # Without this header, a replacement could be taken for a second delivery of the call that it replaces.

@@ -61,7 +61,7 @@ class PeriodMethods:
         return view
 
     def repair(self, schedule: str | None = None, *, dry_run: bool = False) -> Json:
-        """Repeats the outdated runs, or those of the chain through `schedule`, and returns the outcome of each in `items`.
+        """Repeats the outdated runs, or those of the chain through `schedule`, and returns them in `items`.
 
         Only the plan, with `dry_run=True`, has the `effects` that show whether a DAG would append its rows again.
         """
