@@ -3,6 +3,8 @@
 import os
 from urllib.parse import unquote, urlsplit
 
+from celery.schedules import crontab
+
 database = urlsplit(os.environ["DATABASE_URL"])
 DATABASES = {
     "default": {
@@ -20,6 +22,7 @@ CELERY_RESULT_BACKEND = "django-db"
 CELERY_RESULT_EXTENDED = True
 CELERY_TASK_DEFAULT_QUEUE = "python"
 CELERY_TASK_ROUTES = {"billing.*": {"queue": "typescript"}}
+CELERY_BEAT_SCHEDULE = {"retrain": {"task": "shop.retrain", "schedule": crontab(hour=3, minute=0)}}
 
 DEBUG = True
 SECRET_KEY = "for development only"

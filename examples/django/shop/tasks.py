@@ -8,6 +8,7 @@ from celery import shared_task
 from celeriac import Client
 
 from .models import Order
+from .training import train_returns
 
 
 @shared_task(name="billing.issue_invoice")
@@ -38,7 +39,13 @@ def export_orders() -> int:
     return Client().upload(orders.astype({"amount": float, "returned": int}), "orders").id
 
 
-@shared_task(name="shop.attach_invoice")
+@shared_task(name="shop.retrain", acks_late=True, celeriac={"concurrency": {"max": 1}})
+def retrain() -> dict[str, object]:
+    run = Client().run(train_returns, {"orders": export_orders()}).wait()
+    return {"run": run.id, "metrics": run.metrics["evaluate"]}
+
+
+@shared_task(name="shop.attach_invoice", celeriac={"tags": ["order_id"], "concurrency": {"key": "order_id", "max": 1}})
 def attach_invoice(order_id: str, invoice: dict[str, object]) -> None:
     order = Order.objects.get(id=order_id)
     order.invoice = invoice

@@ -10,9 +10,9 @@ urlpatterns = [
     path("orders/<uuid:order_id>/risk", views.show_risk),
     path("quote", views.show_quote),
     path("releases", views.start_release),
-    path("releases/<uuid:release_id>", views.show_release),
+    path("releases/<uuid:call_id>", views.show_call),
     path("releases/<uuid:release_id>/approve", views.decide_release, {"approved": True}),
     path("releases/<uuid:release_id>/reject", views.decide_release, {"approved": False}),
     path("training", views.start_training),
-    path("training/<uuid:run_id>", views.show_training),
+    path("training/<uuid:call_id>", views.show_call),
 ]

@@ -1,7 +1,7 @@
 from functools import cache
 from uuid import UUID
 
-import pandas as pd
+from celery.result import AsyncResult
 from django.db import transaction
 from django.forms import modelform_factory
 from django.http import HttpRequest, JsonResponse
@@ -12,7 +12,6 @@ from celeriac import ApiError, Client
 
 from . import tasks
 from .models import Order
-from .training import train_returns
 
 OrderForm = modelform_factory(Order, fields=["amount", "items"])
 connect = cache(Client)
@@ -48,16 +47,7 @@ def show_quote(request: HttpRequest) -> JsonResponse:
 
 @require_POST
 def start_training(request: HttpRequest) -> JsonResponse:
-    orders = pd.DataFrame(Order.objects.exclude(returned=None).values("amount", "items", "returned"))
-    if orders.empty:
-        return JsonResponse({"error": "there are no past orders; run manage.py seed"}, status=409)
-    data = connect().upload(orders.astype({"amount": float, "returned": int}), "orders")
-    return JsonResponse({"run": connect().run(train_returns, {"orders": data}).id}, status=202)
-
-
-def show_training(request: HttpRequest, run_id: UUID) -> JsonResponse:
-    run = connect().get_run(str(run_id))
-    return JsonResponse({"state": run.state, "metrics": run.metrics.get("evaluate")})
+    return JsonResponse({"training": tasks.retrain.delay().id}, status=202)
 
 
 @require_POST
@@ -65,8 +55,8 @@ def start_release(request: HttpRequest) -> JsonResponse:
     return JsonResponse({"release": tasks.release_model.delay().id}, status=202)
 
 
-def show_release(request: HttpRequest, release_id: UUID) -> JsonResponse:
-    result = tasks.release_model.AsyncResult(str(release_id))
+def show_call(request: HttpRequest, call_id: UUID) -> JsonResponse:
+    result = AsyncResult(str(call_id))
     state, info = result.state, result.info
     return JsonResponse({"state": state, **({"error": str(info)} if isinstance(info, Exception) else info or {})})
 

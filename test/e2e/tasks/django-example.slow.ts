@@ -24,8 +24,8 @@ let output = ''
 const manage = (...args: readonly string[]) =>
   promisify(execFile)(python, ['manage.py', ...args], { cwd, env: { ...process.env, ...env } })
 
-function startPython(...args: readonly string[]): void {
-  const child = spawn(python, args, { cwd, env: { ...process.env, ...env } })
+function start(program: string, ...args: readonly string[]): void {
+  const child = spawn(program, args, { cwd, env: { ...process.env, ...env } })
   const ended = once(child, 'close')
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text))
   cleanups.push(() => (child.kill('SIGTERM'), ended))
@@ -64,8 +64,10 @@ beforeAll(async () => {
   startWorker()
   cleanups.push(() => worker.stop())
   site = `http://127.0.0.1:${await freePort()}`
-  startPython('-m', 'celery', '-A', 'shop', 'worker', '-Q', 'python', '-c', '1', '--without-mingle')
-  startPython('manage.py', 'runserver', '--noreload', new URL(site).host)
+  const cli = join(root, 'apps', 'cli', 'bin', 'celeriac.cjs')
+  const flags = ['-Q', 'python', '-B', '-c', '2', '--python', python, '--http-port', '0']
+  start(process.execPath, cli, 'worker', '-A', 'shop', ...flags)
+  start(python, 'manage.py', 'runserver', '--noreload', new URL(site).host)
   await until(async () => {
     expect(worker.stdout, worker.output).toContain('is ready')
     await request('/quote')
@@ -76,8 +78,8 @@ afterAll(async () => {
   for (const cleanup of cleanups.toReversed()) await cleanup()
 })
 
-test('an order gets its invoice from TypeScript, and a prediction from a model that a view has trained', async () => {
-  const { run } = await request('/training', {})
+test('an order gets its invoice from TypeScript, and a prediction from a model that a Python task has trained', async () => {
+  const { training } = await request('/training', {})
   const { id } = await request('/orders', { amount: '19.99', items: '10' })
   await expect.poll(async () => (await request(`/orders/${id}`)).invoice, patiently).not.toBeNull()
   const { invoice, placed_at } = await request(`/orders/${id}`)
@@ -87,8 +89,9 @@ test('an order gets its invoice from TypeScript, and a prediction from a model t
   })
 
   await expect
-    .poll(async () => (await request(`/training/${run}`)).state, patiently)
-    .toMatch(/succeeded|failed/)
+    .poll(async () => (await request(`/training/${training}`)).state, patiently)
+    .toMatch(/SUCCESS|FAILURE/)
+  expect(await request(`/training/${training}`)).toMatchObject({ metrics: { auc: expect.any(Number) } })
   expect(await request(`/orders/${id}/risk`)).toMatchObject({ predict_result: 1 })
 })
 
