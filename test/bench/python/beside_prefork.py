@@ -148,6 +148,7 @@ def main():
     for turn in range(options.rounds):
         options.is_last_round = turn == options.rounds - 1
         for subject in sorted(COMMANDS, reverse=turn % 2 == 1):
+            print(f"round {turn + 1}: {subject}", file=sys.stderr)
             for name, value in measure(subject, options).items():
                 seen[subject].setdefault(name, []).append(value)
     for name in seen["celeriac"]:

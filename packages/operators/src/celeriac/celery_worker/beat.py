@@ -3,6 +3,7 @@
 import copy
 import sys
 import time
+import weakref
 from collections.abc import Iterator
 from datetime import datetime
 from itertools import groupby
@@ -42,7 +43,9 @@ class Beat(Scheduler):  # type: ignore[misc]
         if "django_celery_beat" in sys.modules:
             yield "-B fires only beat_schedule, and none of the periodic tasks in django-celery-beat's database"
         for name in ("beat_init", "beat_embedded_init"):
-            if getattr(signals, name).receivers:
+            live = (each() if isinstance(each, weakref.ref) else each for _, each in getattr(signals, name).receivers)
+            # Celery's own receiver only closes Django's connections in beat's process.
+            if any(each and not getattr(each, "__module__", "").startswith("celery.") for each in live):
                 yield f"the signal {name} has a receiver, but this worker never sends it"
 
     def fire(self, frame: Frame) -> None:
