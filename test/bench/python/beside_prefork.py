@@ -148,8 +148,9 @@ def main():
     for turn in range(options.rounds):
         options.is_last_round = turn == options.rounds - 1
         for subject in sorted(COMMANDS, reverse=turn % 2 == 1):
-            print(f"round {turn + 1}: {subject}", file=sys.stderr)
-            for name, value in measure(subject, options).items():
+            figures = measure(subject, options)
+            print(f"round {turn + 1}, {subject}: {figures}", file=sys.stderr)
+            for name, value in figures.items():
                 seen[subject].setdefault(name, []).append(value)
     for name in seen["celeriac"]:
         medians = {
