@@ -52,6 +52,7 @@ test('a child that crashes, hangs or floods its connection costs one call, and e
   ])
   expect(worker.output).toContain('the signal heartbeat_sent has a receiver')
   expect(worker.output).toContain('the setting worker_lost_wait has no effect')
+  expect(worker.output).toContain('the option celeraic of the task misbehave has no effect')
 }, 300_000)
 
 test('what the worker cannot do is refused at the start, by name', async () => {
@@ -80,6 +81,7 @@ test('releasing a queue returns its delayed and limited calls to it', async () =
     async () => expect(await queue.counts()).toMatchObject({ limited: 3, running: 0 }),
     patiently,
   )
+  await expect(queue.release()).rejects.toThrow('stop every Celeriac worker')
   await worker.stop()
   expect(await queue.release()).toEqual({ delayed: 1, limited: 3 })
   expect(await queue.counts()).toMatchObject({ waiting: 4, delayed: 0, limited: 0 })

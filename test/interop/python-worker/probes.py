@@ -23,7 +23,7 @@ def app_name(state):
     return state.app.main
 
 
-@app.task(name="misbehave")
+@app.task(name="misbehave", celeraic={"rate": {"limit": "1/h"}})
 def misbehave(how):
     if how == "crash":
         os.kill(os.getpid(), signal.SIGSEGV)

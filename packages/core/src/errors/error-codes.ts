@@ -144,7 +144,7 @@ export const errorCodes = {
     'The call cannot be retried as requested; `details.reason` says why.',
   ),
   CONFLICT_HISTORY_OFF: code(409, false, 'This scheduler keeps no task history (`CELERIAC_TASK_HISTORY`).'),
-  CONFLICT_QUEUE_RESERVED: code(409, false, 'The queue belongs to the engine.'),
+  CONFLICT_QUEUE_RESERVED: code(409, false, 'The queue belongs to the engine, or a worker still serves it.'),
   CONFLICT_TASK_PLAIN: code(
     409,
     false,

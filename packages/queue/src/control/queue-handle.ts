@@ -115,6 +115,7 @@ export class QueueHandle {
 
   /** Returns the calls that only a Celeriac worker would find to the queue. RabbitMQ ends delays by itself. @internal */
   async release(): Promise<{ delayed: number; limited: number | null }> {
+    await this.#refuseLiveWorkers()
     const broker = await this.#deps.broker()
     const limited = (await this.#deps.releaseLimited?.(this.name, broker)) ?? null
     // A later worker would take the copies of these calls for lost ones.
@@ -136,6 +137,26 @@ export class QueueHandle {
     if (counts.length === 0) return null
     await reportPurge(await this.#deps.broker(), this.#deps.prefix, [this.name], { at })
     return sum(counts.map((each) => each ?? 0))
+  }
+
+  /** A worker would take a released call for a copy of the stored one, and drop it just before that is deleted. */
+  async #refuseLiveWorkers(): Promise<void> {
+    const { control } = this.#deps
+    const replies = await control.request('queue_counts', { queue: this.name }, { timeout: 2 })
+    // Celery's workers answer this command with an error.
+    const destination = [...replies].flatMap(([name, reply]) =>
+      heldSchema.safeParse(reply).success ? name : [],
+    )
+    if (destination.length === 0) return
+    const served = await control.inspect.activeQueues({ destination, timeout: 10 })
+    const live = destination.filter(
+      (worker) => served.get(worker)?.some(({ name }) => name === this.name) ?? true,
+    )
+    if (live.length > 0)
+      throw new AppError(
+        'CONFLICT_QUEUE_RESERVED',
+        `nothing was released, because ${live.join(', ')} still serves ${this.name}; stop every Celeriac worker of the queue first`,
+      )
   }
 
   async #ask<Answer>(method: string, schema: z.ZodType<Answer>): Promise<Answer[]> {

@@ -58,7 +58,8 @@ export const workerCommand: AddCommands = (program, cli) => {
       await loadTsxIfNeeded(config.import)
       const logger = serviceLogger('worker', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
-      logger.info({ config: printable }, 'worker is starting')
+      // With -A, the application's settings replace most of these.
+      logger.info(app === null ? { config: printable } : { app }, 'worker is starting')
       closeNewFiles(config)
       const { startDistributedWorker } = await import('@celeriac/worker/start')
       // V8 would otherwise take asynchronous tasks for long-lived, and keep finished ones until a full collection.

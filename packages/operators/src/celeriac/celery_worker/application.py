@@ -1,6 +1,7 @@
 """Loads an application as `celery worker` does, and refuses by name what this worker cannot do."""
 
 from collections.abc import Iterator
+from difflib import get_close_matches
 from typing import Any
 
 from celery import Celery, signals
@@ -121,6 +122,11 @@ def list_warnings(app: Any, options: Frame) -> Iterator[str]:
             yield f"--without-{name} has no effect on this worker"
     for name, advice in _list_changed(app, IGNORED_SETTINGS):
         yield f"the setting {name} has no effect on this worker: {advice}"
+    for name, task in sorted(app.tasks.items()):
+        # Celery accepts any option, so a misplaced limit would go unnoticed.
+        for key in (key for key, value in vars(type(task)).items() if isinstance(value, dict) and key != "celeriac"):
+            if key in ("concurrency", "rate") or get_close_matches(key, ["celeriac"], cutoff=0.8):
+                yield f"the option {key} of the task {name} has no effect; limits belong in celeriac={{...}}"
     for name in UNSENT_SIGNALS:
         if getattr(signals, name).receivers:
             yield f"the signal {name} has a receiver, but this worker never sends it"
