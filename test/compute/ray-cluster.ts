@@ -56,6 +56,8 @@ export async function startRay({
     ],
     {
       env: {
+        // Tests compare a fit with the local one, so both need the same kernels if the machine chooses them.
+        ...Object.fromEntries(Object.entries(process.env).filter(([name]) => name.startsWith('OPENBLAS_'))),
         ...env,
         PATH: `${process.env['PATH']}:/usr/sbin:/sbin`,
         RAY_AUTH_MODE: 'token',

@@ -75,9 +75,9 @@ test('a stock Celery worker gets the task of a target, and a document cannot nam
     const dag = { operator_list: ['add'], operator_details: { add: { task: 'tasks.add', args: [1] } } }
     const { id } = await platform.api.submit(JSON.stringify({ name: 'sum', notify, dag }))
     await expect.poll(() => celery.output).toMatch(/tasks\.echo.* succeeded .*'type': 'run\.succeeded'/)
-    expect(await platform.api.json('GET', '/api/v1/notifications')).toMatchObject({
-      items: [{ run_id: id, target: 'call' }],
-    })
+    const { items } = await platform.api.json('GET', '/api/v1/notifications')
+    const sent = items.map(({ run_id: run, target: name }) => `${run} ${name}`)
+    expect(sent.toSorted()).toEqual([`${id} (invalid)`, `${id} call`])
     expect(calls).toEqual([])
   } finally {
     await celery.stop()
