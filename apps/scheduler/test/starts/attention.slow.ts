@@ -26,7 +26,7 @@ beforeAll(async () => {
       },
     },
   )
-  await site.start()
+  await site.startOnPostgres()
 })
 afterAll(async () => {
   await site.stop()

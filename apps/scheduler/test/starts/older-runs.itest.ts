@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { callerOf, deploys, documentOf, Installation, patience } from './installation.ts'
 
 const site = new Installation()
-beforeAll(() => site.start())
+beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
 const run = async (name: string, body: object = {}, state = 'succeeded'): Promise<string> =>

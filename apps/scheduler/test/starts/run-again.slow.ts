@@ -12,7 +12,7 @@ import { callerOf, deploys, Installation, patience } from './installation.ts'
 const site = new Installation()
 let api: Client
 beforeAll(async () => {
-  await site.start()
+  await site.startOnPostgres()
   api = createClient(site.access)
 })
 afterAll(() => site.stop())

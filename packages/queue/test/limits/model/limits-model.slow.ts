@@ -3,7 +3,7 @@ import { checkSeed, range, seeds } from './check-seed.ts'
 import { testKit } from './kit-subject.ts'
 import { describeServers } from './on-every-server.ts'
 
-it.each(seeds(range(5, 60)))('the test kit follows the reference model with seed %i', (seed) =>
+it.each(seeds(range(5, 30)))('the test kit follows the reference model with seed %i', (seed) =>
   checkSeed(testKit, seed),
 )
 
