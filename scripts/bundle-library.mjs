@@ -17,6 +17,7 @@ const platform = [
   /^apps\/cli\/dist\/commands\//,
   /^apps\/scheduler\//,
   /^apps\/worker\/dist\/operator-executors\.js$/,
+  /^apps\/worker\/dist\/celery-worker\.js$/,
   /^packages\/store\/dist\/(index|pglite-database)\.js$/,
   /^packages\/(dag\/dist\/index|runtime\/dist\/read-manifest)\.js$/,
   /^packages\/artifacts\/dist\/(proxy-agents|s3\/request-handler)\.js$/,
@@ -125,7 +126,7 @@ function leaveOut(plugin, absent) {
   plugin.onLoad({ filter: /./, namespace: 'absent' }, () => ({
     resolveDir: root,
     contents: `import { AppError } from './packages/core/dist/index.js'
-      throw new AppError('CONFIG_INVALID', 'operators, the scheduler and the embedded database are not in the tasks-only package', {
+      throw new AppError('CONFIG_INVALID', 'operators, Python tasks, the scheduler and the embedded database are not in the tasks-only package', {
         details: { next: 'give a worker --import with your tasks, or migrate --database-url; for anything else, install the full package' },
       })`,
   }))
