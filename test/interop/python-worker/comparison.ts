@@ -19,7 +19,7 @@ export interface Play {
   readonly otherPython?: string
 }
 
-/** What `drive.py` has seen. */
+/** The observations of `drive.py`. */
 export interface Report {
   readonly calls: Record<string, { state: string; result: string; signals: string[]; events: string[] }>
   readonly worker: readonly unknown[]

@@ -1,5 +1,5 @@
 /**
- * What the worker and the Python processes of a Celery application say to each other, in the frames of the runner protocol.
+ * The frames between the worker and the Python processes of a Celery application, in the runner protocol's format.
  * - The parent begins with an `answer` that holds the manifest, or with `refused`. It then answers `fork`, `report`, `signal`, `control` and `fire` in their order,
  *   and says `exited` when a child has gone.
  * - A child connects when it is ready, and answers each `run` with an `end`. It exits when the connection is closed.

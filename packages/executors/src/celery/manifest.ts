@@ -1,4 +1,4 @@
-/** What the Python parent says about its application. `celeriac/celery_worker/manifest.py` writes it. */
+/** The Python parent's description of its application. `celeriac/celery_worker/manifest.py` writes it. */
 import { AppError } from '@celeriac/core'
 import { isRate } from '@celeriac/queue/worker'
 import { z } from 'zod'

@@ -156,7 +156,7 @@ async function repeatRuns(
         scheduleName: run.isOwn ? scheduleName : undefined,
         // The cache cannot see that a table has changed.
         part: { selection: { cache: false } },
-        // Of its data sets it keeps only those that its sources handed on.
+        // The new run keeps only the data set versions that its sources handed on.
         ...(earlier && {
           redoes: { ...earlier, datasets: toPinNotes('cause', readPinNotes('cause', earlier.datasets)) },
         }),

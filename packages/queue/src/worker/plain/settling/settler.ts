@@ -19,7 +19,7 @@ export interface SettledEnd {
   readonly shown: Readonly<Record<string, string | null>>
 }
 
-/** What has happened to a call whose own process cannot tell anyone. */
+/** The end of a call whose own process cannot report it. */
 export interface UntoldEnd {
   /** A refusal, `terminated`, `time_limit`, `soft_time_limit`, `worker_lost` or `parked`. */
   readonly reason: string
