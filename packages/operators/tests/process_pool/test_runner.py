@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import signal
 import socket
+import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -216,6 +218,22 @@ def test_sigterm_between_tasks_ends_the_child_quietly(child: ChildHandle) -> Non
     os.kill(child.pid, signal.SIGTERM)
     assert child.end() == (0, None)
     assert child.text("stderr") == ""
+
+
+def test_sigterm_that_does_not_interrupt_the_wait_for_a_task_still_ends_it() -> None:
+    # A signal to another thread leaves the main one blocked, as does a signal just before its system call.
+    script = """
+import signal, socket, threading
+from celeriac.runtime import limits
+signals, ends = limits.TaskSignals(), socket.socketpair()
+try:
+    with signals.idle():
+        threading.Timer(0.05, lambda: signal.pthread_kill(threading.get_ident(), signal.SIGTERM)).start()
+        ends[0].recv(1)
+except limits.Quit:
+    pass
+"""
+    subprocess.run([sys.executable, "-c", script], check=True, timeout=WAIT_S)
 
 
 def test_a_warning_is_logged_once_per_task(child: ChildHandle, workspace: Workspace) -> None:

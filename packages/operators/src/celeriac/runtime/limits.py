@@ -6,7 +6,8 @@ raises SoftTimeLimitExceeded. Between tasks SIGTERM ends the process. While outp
 
 Python runs a handler between two bytecodes. A signal that arrives after the last check before a blocking system call
 waits for that call to return (seen once in some hundred cancels of a sleeping operator). The alarm therefore repeats
-until it is handled; after a lost SIGTERM, the worker sends SIGKILL when the grace period ends.
+until it is handled, and it keeps interrupting the wait for a task. After a lost SIGTERM in a task, the worker sends
+SIGKILL when the grace period ends.
 """
 
 from __future__ import annotations
@@ -89,13 +90,15 @@ class TaskSignals:
     def idle(self) -> Iterator[None]:
         """The time in which SIGTERM ends the process."""
         self._in_task = False  # a signal may have cut the end of `task` short
-        if self.quit_requested:
-            raise Quit
         self._idle = True
         try:
+            if self.quit_requested:
+                raise Quit
+            signal.setitimer(signal.ITIMER_REAL, ALARM_REPEAT_S, ALARM_REPEAT_S)
             yield
         finally:
             self._idle = False
+            signal.setitimer(signal.ITIMER_REAL, 0)
 
     def _on_task_begun(self) -> None:
         """Lets a subclass raise what came before the task."""
@@ -109,7 +112,8 @@ class TaskSignals:
             self.quit_requested = True
 
     def _on_alarm(self, _signal: int, _frame: FrameType | None) -> None:
-        signal.setitimer(signal.ITIMER_REAL, 0)
+        if not self._idle:
+            signal.setitimer(signal.ITIMER_REAL, 0)
         if self._in_task:
             self.timeout = SoftTimeLimitExceeded(f"the soft time limit of {self._soft_limit_s:g} s was exceeded")
             self._raise(self.timeout)

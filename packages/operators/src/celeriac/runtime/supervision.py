@@ -7,8 +7,10 @@ own cancel is a SIGTERM too, but a `cancel` frame goes before it.
 
 from __future__ import annotations
 
+import contextlib
 import os
 import signal
+from collections.abc import Iterator
 from types import FrameType
 
 from .frames import Connection
@@ -38,6 +40,12 @@ class SupervisedSignals(TaskSignals):
         self._was_signalled = False
         sit_out_stop_signals()
         super().__init__()
+
+    @contextlib.contextmanager
+    def idle(self) -> Iterator[None]:
+        """No signal ends the process, so an idle one need not wake up."""
+        self._in_task = False
+        yield
 
     def _on_task_begun(self) -> None:
         # A cancel can overtake the task that it is meant for.
