@@ -78,6 +78,11 @@ afterAll(async () => {
   for (const cleanup of cleanups.toReversed()) await cleanup()
 })
 
+test('the worker does not warn of the signal receivers that Celery adds for Django', async () => {
+  await until(() => expect(output).toContain('is ready, metrics'))
+  expect(output).not.toContain('never sends it')
+})
+
 test('an order gets its invoice from TypeScript, and a prediction from a model that a Python task has trained', async () => {
   const { training } = await request('/training', {})
   const { id } = await request('/orders', { amount: '19.99', items: '10' })

@@ -30,9 +30,11 @@ test('a child that crashes, hangs or floods its connection costs one call, and e
   expect(await call('paid', 'charge', ['acme', 'hunter22'])).toMatchObject({ tenant: 'acme' })
   await call('declined', 'charge', ['acme', 'hunter22', true])
   await call('sender', 'send_pickle', [])
+  await call('chord', 'send_chord', [])
 
   const findEnds = (id: string) => records.filter((each) => each.id === id && each.state !== 'running')
-  await vi.waitFor(() => expect(findEnds('pickled')).not.toEqual([]), patiently)
+  await vi.waitFor(() => expect(['pickled', 'unreached'].map(findEnds)).not.toContainEqual([]), patiently)
+  expect(findEnds('unreached')).toMatchObject([{ state: 'failed', reason: 'dependency' }])
   const result = "{'tenant': 'acme', 'token': '***'}"
   expect(findEnds('paid')).toMatchObject([{ args: "('acme', '***')", result, tags: ['tenant:acme'] }])
   expect(findEnds('pickled')).toMatchObject([{ state: 'succeeded', args: "('pickled', '***')" }])
@@ -46,7 +48,7 @@ test('a child that crashes, hangs or floods its connection costs one call, and e
   expect((await onBroker.failures({ tag: 'tenant:acme' }).next()).value).toMatchObject({ id: 'declined' })
 
   const [url = ''] = /http:\S+\/metrics/.exec(worker.output) ?? []
-  expect(await (await fetch(url)).text()).toMatch(/plain_tasks_finished_total\{.*outcome="failed".*\} 4/)
+  expect(await (await fetch(url)).text()).toMatch(/plain_tasks_finished_total\{.*outcome="failed".*\} 5/)
   expect([...(await app.control.request('app_name', {}, { limit: 1, timeout: 120 })).values()]).toEqual([
     'shop',
   ])

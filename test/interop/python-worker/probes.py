@@ -8,7 +8,7 @@ import stat
 import subprocess
 import time
 
-from celery import bootsteps, signals
+from celery import bootsteps, chord, signals
 from celery.worker.control import inspect_command
 from shop import FOLDER, PREFIX, app
 
@@ -52,6 +52,11 @@ def charge(tenant, password, fails=False):
 @app.task(name="send_pickle")
 def send_pickle():
     charge.apply_async(("pickled", "hunter22"), task_id="pickled", serializer="pickle")
+
+
+@app.task(name="send_chord")
+def send_chord():
+    chord([charge.s("other", "hunter22", True)])(send_pickle.si().set(task_id="unreached"))
 
 
 @app.task(name="wait_for_file", acks_late=True)
