@@ -250,7 +250,7 @@ test('the plan of a rerun names the later due time of a script that overwrites',
   expect(effects.filter((each: object) => 'later_write' in each)).toMatchObject([{ operator_id: 'latest' }])
 })
 
-test('a rerun and its plan name the later due time that has written the same target', async () => {
+test('a rerun and its plan name the later run that has written the same target', async () => {
   const replace = (table: string, more = {}) => ({
     algo_name: 'write_sql',
     params: { connection: 'db', table, mode: 'replace', ...more },
@@ -274,6 +274,13 @@ test('a rerun and its plan name the later due time that has written the same tar
   ])
   const { rerun_warnings: warnings } = await site.call('POST', `runs/${older}/rerun`, { from: 'rows' })
   expect(warnings).toEqual([expect.stringContaining(later)])
+  const corrected = await run(2, 'succeeded')
+  const rerun = async (id: string) =>
+    (await site.call('POST', `runs/${id}/rerun`, { from: 'day' })).rerun_warnings ?? []
+  expect(await rerun(corrected)).toEqual([])
+  expect(await rerun(later)).toEqual([
+    expect.stringMatching(`^day may overwrite .*${corrected}.*same due time`),
+  ])
 })
 
 test('a resumed HTTP call keeps its idempotency key, unless it or what it builds on had succeeded', async () => {

@@ -121,8 +121,9 @@ export async function describeOverwrites(
     new Set(reset.map(({ ordinal }) => ordinal)),
     store,
   )
-  return [...later].map(
-    ([id, { run_id: runId, due_at: dueAt }]) =>
-      `${id} may overwrite newer data: run ${runId}, due ${dueAt}, has written the same target; check it afterwards, or run the later due times again`,
+  return [...later].map(([id, { run_id: runId, due_at: dueAt }]) =>
+    Date.parse(dueAt) === Date.parse(head.context?.due_at ?? '')
+      ? `${id} may overwrite newer data: run ${runId} has written the same target for the same due time; check it afterwards, or rerun that run`
+      : `${id} may overwrite newer data: run ${runId}, due ${dueAt}, has written the same target; check it afterwards, or run the later due times again`,
   )
 }

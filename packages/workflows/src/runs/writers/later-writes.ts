@@ -1,4 +1,4 @@
-/** Finds the writers of a run whose targets a later due time of the same DAG has written. */
+/** Finds the writers of a run whose targets the same DAG has written for a later due time, or again for the same one. */
 import type { PlannedEffectView } from '@celeriac/contracts'
 import { canonicalJson, type DagPlan, type DeployingRun, type GridRun, type Store } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
@@ -24,11 +24,14 @@ export async function findLaterWrites(
   const writers = listWriters(await loadPlannedCalls(plan, store), head)
   const open = new Set(writers.filter((each) => running.has(each.ordinal) && canOverwrite(each)))
   if (open.size === 0) return found
-  const later = await store.listGridRuns({ dagId, from: Date.parse(context.due_at) + 1, limit: mostRuns })
+  const dueAt = Date.parse(context.due_at)
+  const { items } = await store.listGridRuns({ dagId, from: dueAt, limit: mostRuns })
+  // A run that is only planned is not listed, and is newer than every run of its due time.
+  const createdAt = items.find(({ id }) => id === head.id)?.createdAt ?? Infinity
   const versions = new Map<number, CallTree>()
-  for (const run of later.items) {
+  for (const run of items) {
     if (open.size === 0) break
-    if (run.startedAt === null) continue
+    if (run.startedAt === null || (run.at === dueAt && run.createdAt <= createdAt)) continue
     const tree = versions.get(run.dagVersion) ?? (await loadVersion(run, store))
     versions.set(run.dagVersion, tree)
     const pairs = listWriters(tree, { id: run.id, context: run.context ?? undefined }).flatMap((other) =>
