@@ -139,7 +139,7 @@ export class QueueHandle {
     return sum(counts.map((each) => each ?? 0))
   }
 
-  /** A worker would take a released call for a copy of the stored one, and drop it just before that is deleted. */
+  /** A worker would put the released calls back into the store. */
   async #refuseLiveWorkers(): Promise<void> {
     const { control } = this.#deps
     const replies = await control.request('queue_counts', { queue: this.name }, { timeout: 2 })

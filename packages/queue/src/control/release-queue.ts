@@ -8,7 +8,8 @@ import {
   type LineClaim,
   type TaskLineStore,
 } from '@celeriac/core'
-import { decodeMessage } from '../limits/stored-call.ts'
+import { noteHeader, type CallNote } from '../limits/call-note.ts'
+import { decodeMessage, encodeTravellingNote } from '../limits/stored-call.ts'
 import { parseLine } from '../limits/stores/line-text.ts'
 import { copyOf } from '../worker/delivery/redelivery.ts'
 
@@ -17,7 +18,8 @@ export async function releaseLimited(store: TaskLineStore, broker: Broker, queue
   // Without rules no limit holds.
   const exchange = { queue, rules: {}, leaseMs: 30_000, entries: [], slots: 100, reviews: 0 }
   let sent: readonly LineClaim[] = []
-  for (let [count, pauses] = [0, 0]; ; count += sent.length) {
+  const released = new Set<string>()
+  for (let pauses = 0; ;) {
     const ends = sent.map(({ id, holder }) => ({ id, holder, outcome: 'ended' as const }))
     const releases = sent.flatMap(({ line, holder }) => parseLine(line).map(({ key }) => ({ key, holder })))
     const { claims, waiting } = await store.exchangeCalls({
@@ -27,12 +29,17 @@ export async function releaseLimited(store: TaskLineStore, broker: Broker, queue
       releases,
     })
     sent = claims
-    if (claims.length === 0 && waiting === 0) return count
+    if (claims.length === 0 && waiting === 0) return released.size
     // The store notices a change of the rules only after a while.
     if (claims.length === 0 && ++pauses <= 4) await sleep(lineTiming.rulesMs)
     else if (claims.length === 0) throw stuck(`${waiting} calls remain in the limit store`)
-    const messages = claims.map((claim) => decodeMessage(claim.message ?? ''))
-    const outcomes = await broker.publish(messages.map((each) => copyOf({ ...each, queue } as Delivery)))
+    if (claims.some(({ id }) => released.has(id))) throw stuck('a worker has stored a released call again')
+    const messages = claims.map((claim) => {
+      released.add(claim.id)
+      const note = encodeTravellingNote(JSON.parse(claim.note) as CallNote, claim)
+      return copyOf({ ...decodeMessage(claim.message ?? ''), queue } as Delivery, { [noteHeader]: note })
+    })
+    const outcomes = await broker.publish(messages)
     if (outcomes.some((each) => each !== 'confirmed')) throw stuck('the broker has refused a call')
   }
 }

@@ -43,6 +43,12 @@ export function decodeMessage(text: string): Message {
   return Object.assign(message, { body: Buffer.from(message.body as string, 'base64') })
 }
 
+/** A copy of a claimed call may arrive before the claim ends. This note keeps it from being taken for a repeat. */
+export function encodeTravellingNote(note: CallNote, { id, generation }: LineClaim): string {
+  const entry = { id, generation: generation + 1 }
+  return JSON.stringify(Object.assign({}, note, { entry, awayUntil: undefined, probe: undefined }))
+}
+
 export interface ClaimHost {
   readonly queue: string
   end(end: ClaimEnd, isReview: boolean): void
@@ -73,7 +79,7 @@ export class StoredCall {
     host: ClaimHost,
     deps: LeaseDeps,
   ) {
-    const { id, holder, generation, returns } = claim
+    const { holder, returns } = claim
     const message = decodeMessage(claim.message)
     this.claim = claim
     this.note = JSON.parse(claim.note) as CallNote
@@ -85,14 +91,8 @@ export class StoredCall {
       deps,
       ignoresLoss,
     )
-    // Any copy of this delivery may arrive before the claim ends, and must then not be taken for a repeat.
-    const travelling = Object.assign({}, this.note, {
-      entry: { id, generation: generation + 1 },
-      awayUntil: undefined,
-      probe: undefined,
-    })
     this.delivery = Object.assign(message, {
-      headers: Object.assign(message.headers ?? {}, { [noteHeader]: JSON.stringify(travelling) }),
+      headers: Object.assign(message.headers ?? {}, { [noteHeader]: encodeTravellingNote(this.note, claim) }),
       queue: host.queue,
       // A call that only holds the place of its retry would be taken for a repeat of the ended attempt, and be dropped.
       redelivered: this.note.awayUntil === undefined && (message.redelivered || returns > 0),

@@ -1,6 +1,7 @@
 import { Reject } from '@celeriac/tasks'
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
+import { releaseLimited } from '../../src/control/release-queue.ts'
 import { MemoryLimitStore } from '../../src/limits/memory-limit-store.ts'
 import { limitedApp } from './limited-app.ts'
 
@@ -42,6 +43,28 @@ test.for([
     expect(await second.get()).toBe('done')
   },
 )
+
+test('a worker that starts during the release of its queue stops the release, and loses no call', async () => {
+  const { app, limitStore, connect, pass, startWorker } = await limitedApp()
+  const job = app.task('job', z.tuple([]), () => 'done', { rate: { key, limit: '1/m' } })
+  const { worker } = await startWorker()
+  const results = await Promise.all([job.delay(), job.delay(), job.delay()])
+  await pass(100)
+  await worker.stop()
+  await pass(1_000)
+  const broker = await connect()
+  const publish = broker.publish.bind(broker)
+  vi.spyOn(broker, 'publish').mockImplementationOnce(async (messages) => {
+    const outcomes = await publish(messages)
+    await startWorker()
+    await pass(1_000)
+    return outcomes
+  })
+  const outcome = await releaseLimited(limitStore, broker, 'celery').catch(String)
+  await pass(300_000, 5_000)
+  expect(await Promise.all(results.map((each) => each.ready()))).toEqual([true, true, true])
+  expect(outcome).toContain('a worker has stored a released call again')
+})
 
 test.each([
   ['its rate limit', 'job'],
