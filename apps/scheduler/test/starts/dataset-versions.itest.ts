@@ -85,7 +85,12 @@ test('a repair reads what the correction of its own date wrote, and hands its ow
   const again = { from: '2023-01-01', to: '2023-01-01', reprocess: 'all' }
   const [{ run_id: corrected }] = (await site.call('POST', 'dags/raws/backfill', again)).items
   await site.waitFor(corrected, 'succeeded')
+  // After a restore, the id of a forgotten repair would find that repair's receipts, and write nothing.
+  const clock = vi.spyOn(site.store, 'readClock').mockResolvedValue(Date.now() - 60_000)
+  const forgotten = await site.call('POST', 'repairs', { schedule: 'refines', dry_run: true })
+  clock.mockRestore()
   const { items } = await site.call('POST', 'repairs', { schedule: 'refines' })
+  expect(items[0].new_run_id).not.toBe(forgotten.items[0].new_run_id)
   const [refined, shown] = items.map(({ new_run_id: id }) => id)
   expect(items).toHaveLength(2)
   expect(await fileRead(refined, 11)).toBe(fileOf(corrected))
