@@ -66,7 +66,7 @@ test('a task is sent every second, once each, while a scheduler is killed', asyn
   const taskIds = firings.map(({ task_id: id }) => id)
   // What the killed one had taken to send is sent by the other one when the lease of 30 s has ended.
   await expect.poll(() => [...new Set(received)].toSorted()).toEqual(taskIds.map(String).toSorted())
-  expect(await celeriac('list')).toMatch(/ticks +every 1s +task tasks.add +allow +disabled/)
+  expect(await celeriac('list')).toMatch(/ticks +every 1s +task tasks.add +celery +allow +disabled/)
 })
 
 test('the schedule of a document starts its runs', async () => {
