@@ -162,6 +162,7 @@ test('the button of an outdated run shows the chain, and repairs it', async () =
   await button(page.getByRole('listitem').filter({ hasText: '“mails” has 1 outdated run' }), 'Repair').click()
   const dialog = page.getByRole('dialog')
   await dialog.getByText('sums').waitFor()
+  expect(await dialog.innerText()).toContain('None are declared')
   await button(dialog, 'Repeat 2 runs').click()
   await dialog.waitFor({ state: 'detached' })
   await expect.poll(async () => (await get('runs?dag=mails&state=succeeded')).items, patience).toHaveLength(2)

@@ -1,11 +1,13 @@
 import type { AttentionItem, AttentionView } from '@celeriac/contracts/http'
 import { CheckCircle2, CircleHelp } from 'lucide-react'
-import { useState } from 'react'
+import { lazy, Suspense, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
+import { preferences } from '../../app/preferences.ts'
 import { useSearchState } from '../../app/search.ts'
 import { useRunAgainDialog } from '../../run/again/run-again-button.tsx'
+import { loadTexts } from '../../text/texts.ts'
 import { Note } from '../../ui/fault.tsx'
 import { Select } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
@@ -14,9 +16,17 @@ import { Card } from '../../ui/page.tsx'
 import { usePointedRow, useSteadyRows } from '../../ui/steady-rows.ts'
 import { AcknowledgeDialog, type Choice } from './acknowledge-dialog.tsx'
 import { Cause } from './cause.tsx'
-import { RepairDialog } from './repair-dialog.tsx'
 import styles from './home.module.css'
 import { useTeam } from '../../app/teams.tsx'
+
+const RepairDialog = lazy(async () => {
+  // The plan has texts that Home does not load.
+  const [dialog] = await Promise.all([
+    import('./repair-dialog.tsx'),
+    loadTexts(preferences.getState().language),
+  ])
+  return { default: dialog.RepairDialog }
+})
 
 const periods = [1, 7, 30]
 
@@ -77,7 +87,9 @@ export function Attention() {
         </details>
       )}
       {choice !== null && <AcknowledgeDialog choice={choice} days={days} onClose={() => choose(null)} />}
-      {repaired !== null && <RepairDialog schedule={repaired} onClose={() => setRepaired(null)} />}
+      <Suspense>
+        {repaired !== null && <RepairDialog schedule={repaired} onClose={() => setRepaired(null)} />}
+      </Suspense>
       {again.dialog}
     </Card>
   )
