@@ -31,7 +31,7 @@ const source = `dag:
   operator_details:
     loans:
       algo_name: sql
-      params: { query: 'SELECT range * 9 AS amount, range % 7 + 6 AS months, range % 7 // 4 AS risk FROM range(201)' }
+      params: { query: 'SELECT range * 9 AS amount, range % 7 + 6 AS months, (range % 7 + range // 30 + range % 3) // 8 AS risk FROM range(201)' }
     large: { algo_name: filter, params: { expression: amount > 0 } }
     columns: { algo_name: select_columns, params: { include: [amount, months, risk] } }
     fill: { algo_name: fill_missing, params: { columns: [amount] } }
