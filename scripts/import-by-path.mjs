@@ -15,10 +15,21 @@ export function importByPath(root) {
       if (/\.(?:js|d\.ts)$/.test(name)) linkFile(join(directory, 'dist', name), workspaces)
 }
 
+/** Bundlers can drop the unused parts of a namespace, but not of zod's export `z`, which holds 570 kB of them. */
+const withZodNamespace = (text) => text.replace(/^import \{ z \} from 'zod'/m, "import * as z from 'zod'")
+
+/**
+ * Keeps a user's bundle small. esbuild would take all of msgpack's CommonJS build, and copy the doc comments of members,
+ * which the declarations have too. Every line keeps its number.
+ */
+const shrink = (text) =>
+  withZodNamespace(text)
+    .replace("from '@msgpack/msgpack'", "from '@msgpack/msgpack/dist.esm/index.mjs'")
+    .replace(/^ +\/\*\*\s(?:[^*]|\*(?!\/))*\*\/$/gm, (comment) => comment.replace(/.+/g, ''))
+
 function linkFile(file, workspaces) {
   const text = readFileSync(file, 'utf8')
-  // Bundlers can drop the unused parts of a namespace, but not of zod's export `z`, which holds 570 kB of them.
-  const shakable = text.replace(/^import \{ z \} from 'zod'/m, "import * as z from 'zod'")
+  const shakable = file.endsWith('.js') ? shrink(text) : withZodNamespace(text)
   const linked = shakable.replace(imported, (_, before, quote, name, subpath) => {
     const path = relative(dirname(file), entryOf(workspaces, name, subpath)).replaceAll(sep, '/')
     return `${before}${quote}${path.startsWith('.') ? path : `./${path}`}${quote}`
