@@ -20,7 +20,8 @@ TABLE = training_table()
 def trained(workspace: SparkWorkspace, name: str, **params: Any) -> tuple[Result, Result]:
     dc, local = workspace.twins(name, {"x_cols": FEATURES, **params}, workspace.table(TABLE))
     assert dc.metrics.keys() == local.metrics.keys()
-    assert dc.sidecar().keys() == local.sidecar().keys()
+    # Spark does not search for leaks, so its model must not say that it did.
+    assert dc.sidecar().keys() == local.sidecar().keys() - {"leak_check"}
     for key in ("task", "classes", "positive", "features", "rows"):
         assert dc.sidecar()[key] == local.sidecar()[key]
     return dc, local
