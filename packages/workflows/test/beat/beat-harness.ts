@@ -31,7 +31,6 @@ import { Beat } from '../../src/beat/beat.ts'
 import { createBeatMetrics } from '../../src/beat/metrics.ts'
 
 export const topology = buildTopology()
-export const metrics = createMetrics({ processMetrics: false })
 const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])
 
 export const aTask = (over: Partial<TaskTarget> = {}): TaskTarget => ({
@@ -54,6 +53,8 @@ export class BeatHarness {
   readonly store: Store
   readonly tasks: TaskMessage[] = []
   readonly messages: EngineMessage[] = []
+  /** Each harness counts for itself, because test files that run in one process share this module. */
+  readonly metrics = createMetrics({ processMetrics: false })
   readonly #server = createMemoryServer({ topology, clock: systemClock })
   readonly #closing: (() => Promise<void>)[] = []
 
@@ -108,7 +109,7 @@ export class BeatHarness {
       algorithms,
       clock: systemClock,
       logger: silentLogger(),
-      metrics: createBeatMetrics(metrics),
+      metrics: createBeatMetrics(this.metrics),
       name: 'scheduler-test',
       admission: {
         gate: () => ({ maxOpenRuns: null, maxOpenRunsPerDag: null, isAdmitted: true }),

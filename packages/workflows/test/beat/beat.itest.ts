@@ -5,7 +5,7 @@ import { parseExposition, valueOf } from '@celeriac/testkit'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { firingId } from '../../src/schedules/schedule-times.ts'
 import { Admission } from '../../src/runs/admission.ts'
-import { aTask, BeatHarness, metrics, passUntilIdle, topology } from './beat-harness.ts'
+import { aTask, BeatHarness, passUntilIdle, topology } from './beat-harness.ts'
 
 let harness: BeatHarness
 beforeAll(async () => {
@@ -379,7 +379,7 @@ test('a scheduled task gets its floats, long integers and order of keys', async 
 test('the metrics tell outcomes and lateness', async () => {
   await harness.schedule()
   await passUntilIdle(await harness.beat())
-  const families = await parseExposition(await metrics.expose())
+  const families = await parseExposition(await harness.metrics.expose())
   expect(valueOf(families, 'schedule_firings_total', { outcome: 'started' })).toBeGreaterThan(0)
   expect(valueOf(families, 'schedule_firings_total', { outcome: 'overlap' })).toBeGreaterThan(0)
   expect(valueOf(families, 'scheduled_tasks_published_total', { outcome: 'confirmed' })).toBeGreaterThan(0)

@@ -3,7 +3,7 @@ import { maxEventDepth, type JsonObject, type NewSchedule, type Store } from '@c
 import { newId } from '@celeriac/runtime'
 import { parseExposition, valueOf } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { BeatHarness, metrics, passUntilIdle } from './beat-harness.ts'
+import { BeatHarness, passUntilIdle } from './beat-harness.ts'
 
 let harness: BeatHarness
 beforeAll(async () => {
@@ -73,7 +73,7 @@ test('two beats fire each due date once while the runs of two sources end in any
   expect(new Set(heads.map((head) => `${head?.trigger} ${head?.context?.due_date}`)).size).toBe(days.length)
   expect(heads.map((head) => head?.trigger)).toEqual(days.map(() => 'event'))
   expect(await harness.database.sql('select 1 from schedule_events')).toEqual([])
-  const series = await parseExposition(await metrics.expose())
+  const series = await parseExposition(await harness.metrics.expose())
   expect(valueOf(series, 'schedule_events_total', { source: 'dag' })).toBe(180)
   expect(valueOf(series, 'schedule_event_firings_total', { outcome: 'started' })).toBe(120)
 })
