@@ -1,5 +1,7 @@
 """Copies, overlaps and leaks, whatever code made the split or the model. `test_corpus_rates_slow.py` has the rates."""
 
+import json
+import re
 import shutil
 from unittest.mock import Mock
 
@@ -11,7 +13,7 @@ from sklearn.model_selection import GroupKFold, cross_val_score
 from sklearn.neighbors import KNeighborsClassifier
 
 from celeriac.artifacts import copies
-from celeriac.artifacts.tables import TableArtifact
+from celeriac.artifacts.tables import SIDECAR_FILE, TableArtifact
 from celeriac.errors import InvalidParams
 from celeriac.storage import uris
 from learning_sets import stored
@@ -182,3 +184,13 @@ def test_an_evaluation_says_what_it_could_not_check(workspace, monkeypatch):
         assert "Not checked: overlap, copies, time (failed, see the log)" in describe()
     shutil.rmtree(uris.to_path(training["uri"]))
     assert "Not checked: overlap, copies, time (the training rows were deleted)" in describe()
+    sidecar = uris.to_path(model.out()["uri"]) / SIDECAR_FILE
+    facts = json.loads(sidecar.read_text())
+    del facts["leak_check"]
+    for origin, reason in [
+        ({}, "not recorded in training"),
+        ({"algorithm": "algo_dc_kmeans"}, "on Spark"),
+        ({"imported": {}}, "imported model"),
+    ]:
+        sidecar.write_text(json.dumps(facts | origin))
+        assert re.search(rf"Not checked: leaks[a-z, ]* \({reason}\)", describe())
