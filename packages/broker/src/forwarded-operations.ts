@@ -17,6 +17,7 @@ export const forwardedOperations = (target: () => Broker): Operations => ({
   deleteQueue: async (queue) => target().deleteQueue(queue),
   depths: async (queues) => target().depths(queues),
   countDelayed: async (queue) => target().countDelayed?.(queue),
+  isHeld: async (queue) => target().isHeld?.(queue),
   peekHeaders: async (queue) => target().peekHeaders?.(queue),
   findMessages: async (search) => target().findMessages?.(search),
   withdraw: (ids) => target().withdraw?.(ids),

@@ -68,6 +68,35 @@ test("a killed worker's key is freed, a stock worker is warned of, and gets the 
   expect(second.output).not.toContain('and ignores')
 }, 400_000)
 
+test("going back to Celery keeps a killed worker's calls, and its revocations", async () => {
+  const { app, names, start, run, read, go, waitForLines, waitForLimited } = await useGains('redis')
+  const worker = await start('killed')
+  const first = await app.sendTask('hold', ['first'])
+  await waitForLines('holds', 1)
+  const stored = await app.sendTask('hold', ['stored'])
+  await waitForLimited(1)
+  await app.control.revoke(first.id, { terminate: true })
+  await waitForLines('holds', 2)
+  const prefetched = await app.sendTask('echo', ['prefetched'])
+  const revoked = await app.sendTask('keep', [1, 'revoked'], {}, { countdown: 3_600 })
+  await app.control.revoke(revoked.id)
+  const stock = run(python, ['-m', 'celery', '-A', 'gains', 'worker', '-c', '1', '-l', 'info'])
+  await vi.waitFor(() => expect(stock.output).toContain(' ready.'), patiently)
+  worker.child.kill('SIGKILL')
+  await worker.closed
+  go()
+
+  const flags = ['--broker-url', names.broker, '--queue-prefix', names.prefix]
+  const release = run(process.execPath, [cliPath, 'queue', 'release', `${names.prefix}celery`, ...flags])
+  await release.closed
+  expect(release.output).toContain('1 delayed and 1 limited calls are back')
+  expect(release.output).toContain('a worker still holds calls')
+  expect(await stored.get({ timeout: 120 })).toBe('stored')
+  expect(await prefetched.get({ timeout: 120 })).toBe('prefetched')
+  await vi.waitFor(() => expect(stock.output).toContain(`revoked task: keep[${revoked.id}]`), patiently)
+  expect(read('kept')).toEqual([])
+}, 400_000)
+
 test('a scheduler lists the beat entries and a lost call, which task retry sends again whole', async () => {
   const { app, names, start, run, read, waitForLines } = await useGains('redis')
   const port = String(await freePort())

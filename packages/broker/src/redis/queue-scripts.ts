@@ -128,6 +128,18 @@ end
 return { found, page[1] }
 `)
 
+/** Returns 1 if any session holds a delivery of the queue ARGV[2]. */
+export const heldScript = defineScript(`${luaPrelude}
+local lists = {}
+for _, step in ipairs(settings.prioritySteps) do lists[listOf(ARGV[2], step)] = true end
+for _, session in ipairs(call('ZRANGE', own .. 'sessions', 0, -1)) do
+  for _, list in ipairs(call('HVALS', own .. 'held.' .. session)) do
+    if lists[list] then return 1 end
+  end
+end
+return 0
+`)
+
 /** Gives the milliseconds until the last delayed message is due. */
 export const longestDelayScript = defineScript(String.raw`${luaPrelude}
 local last = call('ZRANGE', own .. 'delayed', -1, -1, 'WITHSCORES')[2]

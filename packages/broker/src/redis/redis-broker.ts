@@ -33,6 +33,7 @@ import { peekHeaders } from './peek-headers.ts'
 import {
   deleteQueueScript,
   depthsScript,
+  heldScript,
   longestDelayScript,
   purgeScript,
   scanDelayedScript,
@@ -213,6 +214,10 @@ class RedisBroker implements Broker {
 
   countDelayed(queue: string): Promise<number> {
     return this.#scanDelayed(scanDelayedScript, queue)
+  }
+
+  async isHeld(queue: string): Promise<boolean> {
+    return (await this.#openLink().run<number>(heldScript, [queue])) === 1
   }
 
   async peekHeaders(queue: string): ReturnType<typeof peekHeaders> {

@@ -247,6 +247,8 @@ export interface Broker {
   depths(queues: readonly string[]): Promise<readonly QueueDepth[]>
   /** Counts the messages that wait for their `delayMs` before they enter the queue. Only with `canDelay`. */
   countDelayed?: ((queue: string) => Promise<number | undefined>) | undefined
+  /** Tells whether a process, perhaps a dead one, has unacknowledged messages of the queue. Only where they have leases. */
+  isHeld?: ((queue: string) => Promise<boolean | undefined>) | undefined
   /** Gives the headers of the next message of each priority, without taking it. Undefined where the broker cannot tell. */
   peekHeaders?:
     | ((queue: string) => Promise<readonly NonNullable<Delivery['headers']>[] | undefined>)

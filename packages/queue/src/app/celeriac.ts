@@ -268,7 +268,7 @@ export class Celeriac {
       control: this.control,
       prefix: this.#options.prefix ?? '',
       countLimited: async (queue) => (await this.#limits.countWaiting(queue)) || none,
-      releaseLimited: async (queue, broker) => (await this.#limits.release(queue, broker)) || none,
+      releaseLimited: async (...args) => (await this.#limits.release(...args)) || none,
       countSleeping: (queue) => this.#limits.journal.countSleeping(queue),
       workers: this.#connections.substitutes === null ? undefined : 1,
     })

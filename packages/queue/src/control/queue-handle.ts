@@ -5,6 +5,7 @@ import { declareMissing } from '../declare-missing.ts'
 import { reportPurge } from '../history/report-purge.ts'
 import { nameCopiesQueue } from '../limits/safety-copies.ts'
 import type { ControlClient } from './control-client.ts'
+import { createLeaseWait, type LeaseWait } from './release-queue.ts'
 
 /** The calls of one queue. A count that nobody can give is null. */
 export interface QueueCounts {
@@ -26,7 +27,7 @@ export interface QueueHandleDeps {
   readonly prefix: string
   /** Gives null where the application's limit store is unknown. */
   readonly countLimited?: ((queue: string) => Promise<number | null>) | undefined
-  readonly releaseLimited?: (queue: string, broker: Broker) => Promise<number | null>
+  readonly releaseLimited?: (queue: string, broker: Broker, wait: LeaseWait) => Promise<number | null>
   readonly countSleeping?: (queue: string) => Promise<number>
   /** The number of workers, if it is known. Otherwise their answers are awaited for a second. */
   readonly workers?: number | undefined
@@ -114,10 +115,15 @@ export class QueueHandle {
   }
 
   /** Returns the calls that only a Celeriac worker would find to the queue. RabbitMQ ends delays by itself. @internal */
-  async release(): Promise<{ delayed: number; limited: number | null }> {
+  async release(
+    onWait: (notice: string) => void = () => {},
+  ): Promise<{ delayed: number; limited: number | null }> {
     await this.#refuseLiveWorkers()
     const broker = await this.#deps.broker()
-    const limited = (await this.#deps.releaseLimited?.(this.name, broker)) ?? null
+    const wait = createLeaseWait(this.name, onWait)
+    // Celery would return a killed worker's deliveries only after its visibility timeout.
+    while (await broker.isHeld?.(this.name)) await wait()
+    const limited = (await this.#deps.releaseLimited?.(this.name, broker, wait)) ?? null
     // A later worker would take the copies of these calls for lost ones.
     if (limited) await broker.deleteQueue(nameCopiesQueue(this.name, this.#deps))
     const delayed = (await broker.countDelayed?.(this.name)) ?? 0

@@ -13,23 +13,46 @@ import { decodeMessage, encodeTravellingNote } from '../limits/stored-call.ts'
 import { parseLine } from '../limits/stores/line-text.ts'
 import { copyOf } from '../worker/delivery/redelivery.ts'
 
-/** Publishes the calls that wait in the limit store to their queue, each before it is deleted. Gives their number. */
-export async function releaseLimited(store: TaskLineStore, broker: Broker, queue: string): Promise<number> {
+/** Waits a moment for the leases of a killed worker to run out. Rejects when the holder must be alive. */
+export type LeaseWait = () => Promise<void>
+
+export function createLeaseWait(queue: string, onStart: (notice: string) => void): LeaseWait {
+  const held = `a worker still holds calls of ${queue}`
+  let seconds = 0
+  return async () => {
+    if (seconds++ === 0) onStart(`${held}; waiting up to a minute`)
+    if (seconds > 60) throw new AppError('CONFLICT_QUEUE_RESERVED', `${held}; stop it, and release again`)
+    await sleep(1_000)
+  }
+}
+
+/** Publishes the calls in the limit store to their queue, each before it is deleted. Gives their number. */
+export async function releaseLimited(
+  store: TaskLineStore,
+  broker: Broker,
+  queue: string,
+  wait: LeaseWait,
+): Promise<number> {
   // Without rules no limit holds.
-  const exchange = { queue, rules: {}, leaseMs: 30_000, entries: [], slots: 100, reviews: 0 }
+  const exchange = { queue, rules: {}, leaseMs: 30_000, entries: [], slots: 100, reviews: 100 }
   let sent: readonly LineClaim[] = []
   const released = new Set<string>()
   for (let pauses = 0; ;) {
     const ends = sent.map(({ id, holder }) => ({ id, holder, outcome: 'ended' as const }))
     const releases = sent.flatMap(({ line, holder }) => parseLine(line).map(({ key }) => ({ key, holder })))
-    const { claims, waiting } = await store.exchangeCalls({
+    const { claims, waiting, reviewInMs } = await store.exchangeCalls({
       ...exchange,
       token: randomUUID(),
       ends,
       releases,
     })
     sent = claims
-    if (claims.length === 0 && waiting === 0) return released.size
+    if (claims.length === 0 && waiting === 0) {
+      // A killed worker's claims do not count as waiting until they expire.
+      if (reviewInMs === null) return released.size
+      await wait()
+      continue
+    }
     // The store notices a change of the rules only after a while.
     if (claims.length === 0 && ++pauses <= 4) await sleep(lineTiming.rulesMs)
     else if (claims.length === 0) throw stuck(`${waiting} calls remain in the limit store`)

@@ -4,7 +4,7 @@ import { AppError, type Broker, type Clock, type TaskLimitStore, type TaskLineSt
 import type { LinedCall } from '@celeriac/core'
 import { silentLogger, type Logger } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
-import { releaseLimited } from '../control/release-queue.ts'
+import { releaseLimited, type LeaseWait } from '../control/release-queue.ts'
 import { checkDurable } from '../durable/check-durable.ts'
 import { journalPrefixOf } from '../durable/journal-records.ts'
 import { AppJournal } from '../journal/app-journal.ts'
@@ -167,8 +167,8 @@ export class AppLimits {
   }
 
   /** Returns the calls of a queue that wait in the store to the broker, and gives their number. */
-  release(queue: string, broker: Broker): Promise<number> {
-    return this.#askStore((store) => releaseLimited(store, broker, queue))
+  release(queue: string, broker: Broker, wait: LeaseWait): Promise<number> {
+    return this.#askStore((store) => releaseLimited(store, broker, queue, wait))
   }
 
   /** Reads the stored calls with this id. Gives null if a custom store cannot tell. */

@@ -3,6 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { releaseLimited } from '../../src/control/release-queue.ts'
 import { MemoryLimitStore } from '../../src/limits/memory-limit-store.ts'
+import { entryPrefixOf } from '../../src/limits/stored-call.ts'
 import { limitedApp } from './limited-app.ts'
 
 const key = () => 'key'
@@ -44,6 +45,19 @@ test.for([
   },
 )
 
+test('a release takes the calls that a killed worker had claimed, and those that wait for a review', async () => {
+  const { app, limitStore, connect, pass, startWorker, work } = await limitedApp()
+  const job = app.task('job', z.tuple([]), () => work(10_000), { concurrency: { key, max: 1 } })
+  const { worker } = await startWorker()
+  const calls = await Promise.all([job.delay(), job.delay(), job.delay()])
+  await pass(11_000, 1_000)
+  const cut = vi.spyOn(MemoryLimitStore.prototype, 'exchangeCalls').mockRejectedValue(new Error('killed'))
+  await worker.abort()
+  cut.mockRestore()
+  expect(await limitStore.wakeCalls([entryPrefixOf(calls[2].id)])).toBe(1)
+  expect(await releaseLimited(limitStore, await connect(), 'celery', () => pass(5_000, 5_000))).toBe(2)
+})
+
 test('a worker that starts during the release of its queue stops the release, and loses no call', async () => {
   const { app, limitStore, connect, pass, startWorker } = await limitedApp()
   const job = app.task('job', z.tuple([]), () => 'done', { rate: { key, limit: '1/m' } })
@@ -60,7 +74,7 @@ test('a worker that starts during the release of its queue stops the release, an
     await pass(1_000)
     return outcomes
   })
-  const outcome = await releaseLimited(limitStore, broker, 'celery').catch(String)
+  const outcome = await releaseLimited(limitStore, broker, 'celery', () => pass(1_000)).catch(String)
   await pass(300_000, 5_000)
   expect(await Promise.all(results.map((each) => each.ready()))).toEqual([true, true, true])
   expect(outcome).toContain('a worker has stored a released call again')

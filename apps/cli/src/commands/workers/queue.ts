@@ -45,12 +45,12 @@ export const queueCommands: AddCommands = (program, { io }) => {
   add('release', 'return delayed and limited calls to the queue, to go back to Celery', { json: 'released' })
     .examples('celeriac queue release celery')
     .action(async (queue: string, flags: QueueFlags) => {
-      const { delayed, limited } = await withQueue(queue, flags, (each) => each.release())
+      const { delayed, limited } = await withQueue(queue, flags, (each) =>
+        each.release((notice) => io.err(notice)),
+      )
       printResult(io, flags, { queue, delayed, limited }, () => [
         `${delayed} delayed and ${limited ?? 0} limited calls are back in ${queue}`,
-        ...(limited === null
-          ? ['if the workers had another limit store, name it with --result-backend']
-          : []),
+        ...(limited ? [] : ['if the workers had another limit store, name it with --result-backend']),
       ])
     })
   add('remove', 'revoke a call that has not started, or a durable call that waits', { json: 'removedCall' })
