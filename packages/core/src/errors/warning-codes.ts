@@ -74,7 +74,7 @@ export const warningCodes = {
     numbers_read_as_text: 'A cell such as `?` made a numeric column text. Add it to `null_tokens`.',
     empty_file: 'An empty file was skipped. Check the program that wrote it.',
     more_pages:
-      'Only the first page of an API was read. Set `max_pages`, or use a Python operator if the pages have no links.',
+      'Only some pages of an API were read. Set `max_pages`, or use a Python operator if the links do not reach them all.',
     records_in_one_row:
       'A JSON document with a list of records was read as one row. Set `records`, or confirm it with `json_columns`.',
     formula_text: 'A spreadsheet would run some written text as a formula. Set `format: spreadsheet`.',

@@ -234,17 +234,26 @@ def test_pages_are_read_as_one_file_would_be(read):
         (page({"data": []}, "?p=2"), "page 2 of a.*already read", False),
         (answer(status=503), "page 2 of a: HTTP 503", True),
         (answer(b'{"data": [{"n"'), "page 2 of a.*not one JSON document", False),
-        (page({"data": None, "errors": ["slow down"]}), 'page 2 of a.*no list at "data"', False),
+        (page({"data": None, "errors": ["slow down"]}), 'page 2 of a.*an error in "errors"', False),
+        (page({"data": [], "error": "slow down"}), 'page 2 of a.*no records, and an error in "error"', False),
+        (page({}), "page 2 of a.*empty object", False),
         (page({"data": [1]}), "not a JSON object", False),
         (answer(b"<html>Sign in"), "page 2 of a.*login or error page", False),
     ],
-    ids=range(7),
+    ids=range(9),
 )
 def test_a_table_never_holds_only_some_pages(read, second, message, is_retryable):
     with pytest.raises(OperatorError, match=message) as caught:
         read("a", page({"data": [{"n": 1}]}, "?p=2"), second, records="data", max_pages=2)
     assert caught.value.retryable is is_retryable
     assert SECRET not in "".join(traceback.format_exception(caught.value))
+
+
+@pytest.mark.parametrize(("totals", "is_short"), [({"total": 9}, True), ({"count": 9}, True), ({"count": 1}, False)])
+def test_pages_that_end_before_their_total_get_a_warning(read, totals, is_short):
+    pages = (page({"data": [{"n": 1}], "next": link, **totals}) for link in ("?p=2", None))
+    warning = list_warnings(read("a", *pages, records="data", max_pages=9)).get("more_pages", "")
+    assert ("2 records were read, but the API counts 9" in warning) if is_short else not warning
 
 
 def test_a_next_page_is_never_requested_from_another_origin(read, home, other):

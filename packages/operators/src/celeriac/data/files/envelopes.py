@@ -56,11 +56,14 @@ def guess_records_path(document: Any) -> str | None:
 def find_records(document: Any, path: str | None) -> list[Any]:
     """Raises InvalidInput if the list is missing, because some APIs report an error with the status 200."""
     fields = _list_fields(document)
-    if isinstance(records := document if path is None else fields.get(path), list):
+    records = document if path is None else fields.get(path)
+    errors = (name for name, value in fields.items() if value and "error" in name.lower())
+    if not records and (error := next(errors, None)):
+        raise InvalidInput(f'the JSON has no records, and an error in "{error}"')
+    if isinstance(records, list):
         return records
     # An empty list may be null or left out.
-    is_empty = records is None and (path in fields or document == {} or _find_number(fields, _TOTAL) == 0)
-    if is_empty and not any(value and "error" in name.lower() for name, value in fields.items()):
+    if records is None and (path in fields or document == {} or _find_number(fields, _TOTAL) == 0):
         return []
     advice = f'set records: "{guess}"' if (guess := guess_records_path(document)) else "check records, and the content"
     raise InvalidInput(f"""the JSON has no list at {f'"{path}"' if path else "its top"}; {advice}""")
@@ -101,6 +104,12 @@ def find_next_page(document: Any, path: str | None) -> NextPage | None:
         if (at := _find_number(fields, start)) is not None and max(at + step, 1) < (_find_number(fields, end) or 0):
             signs.append(NextPage("its counts"))
     return min(signs, key=lambda each: each.link is None, default=None)
+
+
+def find_total(document: Any) -> int:
+    """The number of records on all pages, or less. Some APIs count only those of one page."""
+    fields = _list_fields(document)
+    return _find_number(fields, _TOTAL) or _find_number(fields, "count") or 0
 
 
 def _find_number(fields: dict[str, Any], names: str) -> int | None:

@@ -32,7 +32,7 @@ from ..http_requests import (
     send,
 )
 from . import file_system
-from .envelopes import NextPage, find_link, find_next_page, find_records, guess_records_path, parse_document
+from .envelopes import NextPage, find_link, find_next_page, find_records, find_total, guess_records_path, parse_document
 from .file_set import naming_file
 from .formats import PROBE_BYTES, detect_format
 from .json_lines import EXACT_DECODER, write_json
@@ -63,6 +63,8 @@ def download(
             page = pages[url] = _describe(label, file, where)
             with naming_file(page):
                 document = _load_document(ctx, page, options, is_needed=is_collected)
+                if number > 1 and document == {}:
+                    raise InvalidInput("the server sent an empty object instead of a page")
                 inner = options.records or guess_records_path(document)
                 is_collected |= bool(most) and number == 1 and bool(inner or isinstance(document, list))
                 for record in find_records(document, options.records) if is_collected else ():
@@ -82,6 +84,9 @@ def download(
     unread = None
     if most is not None:
         ctx.metric("pages", number)
+        # The total of a single answer may be an amount, or count the pages before a chosen one.
+        if number > 1 and is_collected and following is None and rows < (total := find_total(document)):
+            unread = f"{where}: {rows:,} records were read, but the API counts {total:,}; it may have ended early"
     elif following is not None:
         advice = "set max_pages to read them all" if following.link else _USE_PYTHON
         unread = f"{where}: only the first page was read, and there are more according to {following.sign}; {advice}"
