@@ -281,6 +281,11 @@ test('a rerun and its plan name the later run that has written the same target',
   expect(await rerun(later)).toEqual([
     expect.stringMatching(`^day may overwrite .*${corrected}.*same due time`),
   ])
+  // Running the later due times again would not bring a correction back, so it is named before them.
+  await site.waitFor(older, 'succeeded')
+  const correctedOlder = await run(1, 'succeeded')
+  const plan = await site.call('POST', `runs/${older}/rerun-plans`, { from: 'whole' })
+  expect(plan.effects).toMatchObject([{ later_write: { run_id: correctedOlder } }])
 })
 
 test('a resumed HTTP call keeps its idempotency key, unless it or what it builds on had succeeded', async () => {

@@ -27,7 +27,7 @@ const plannedEffectSchema = z.object({
     .object({ run_id: z.string(), due_at: instantSchema })
     .optional()
     .describe(
-      'The latest run of the DAG that has written the same target, for a later due time or again for this one. Its data may be overwritten.',
+      'The latest run of the DAG that has written the same target again for this due time, or else for a later one. Its data may be overwritten.',
     ),
   deployment: z
     .object({

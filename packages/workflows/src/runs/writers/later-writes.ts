@@ -11,7 +11,7 @@ export type LaterWriteStore = CallTreeStore & Pick<Store, 'listGridRuns' | 'find
 /** A bulk plan asks for each of its runs, so only the latest runs are compared. The write itself checks the target. */
 const mostRuns = 50
 
-/** Returns the latest such write by the id of the operator. `running` has the ordinals of the operators that would run. */
+/** Returns one such write by the id of the operator. `running` has the ordinals of the operators that would run. */
 export async function findLaterWrites(
   plan: DagPlan,
   head: DeployingRun,
@@ -25,7 +25,10 @@ export async function findLaterWrites(
   const open = new Set(writers.filter((each) => running.has(each.ordinal) && canOverwrite(each)))
   if (open.size === 0) return found
   const dueAt = Date.parse(context.due_at)
-  const { items } = await store.listGridRuns({ dagId, from: dueAt, limit: mostRuns })
+  const list = async (range: { from: number; until?: number }): Promise<readonly GridRun[]> =>
+    (await store.listGridRuns({ dagId, ...range, limit: mostRuns })).items
+  // A correction comes first, because running the later due times again would not bring it back.
+  const items = [...(await list({ from: dueAt, until: dueAt + 1 })), ...(await list({ from: dueAt + 1 }))]
   // A run that is only planned is not listed, and is newer than every run of its due time.
   const createdAt = items.find(({ id }) => id === head.id)?.createdAt ?? Infinity
   const versions = new Map<number, CallTree>()
