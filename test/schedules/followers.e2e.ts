@@ -193,6 +193,17 @@ test('a backfill waits for its sources, a run by hand warns, and a repair names 
   await site.settle()
   expect((await site.listRuns('export')).map(({ state }) => state)).toEqual(['succeeded'])
   expect(await celeriac('repair')).toContain('no run is outdated')
+
+  // The run by hand stays listed for as long as a half of its day is missing.
+  const repairAfter = async (half: string): Promise<string> => {
+    await celeriac(`backfill halves --from ${half} --to ${half}`)
+    await site.settle()
+    return celeriac('repair totals --json')
+  }
+  expect(await repairAfter('2023-05-19T10:00:00Z')).toContain('halves has not covered all of 2023-05-19T10')
+  expect(await site.listItems('totals')).toMatchObject([{ kind: 'stale_runs' }])
+  expect(await repairAfter('2023-05-19T22:00:00Z')).toContain('new_run_id')
+  await site.settle()
 })
 
 test('regular runs outdate nothing, although the intervals of the sources overlap', async () => {

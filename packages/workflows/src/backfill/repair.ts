@@ -14,6 +14,7 @@ import {
   readPinNotes,
   spellParameters,
   toPinNotes,
+  waitsForCoverage,
   type DagVersionRecord,
   type JsonObject,
   type OutdatedRead,
@@ -27,7 +28,13 @@ import { submitRun } from '../runs/submit-run.ts'
 import { findSchedule } from '../schedules/dag-schedules.ts'
 import { loadDagSources } from '../schedules/dag-sources.ts'
 import { refusalOf, valuesOf } from '../schedules/resolve-start.ts'
-import { checkSources } from '../schedules/source-coverage.ts'
+import {
+  checkSources,
+  describeShortfall,
+  hidePrivateRuns,
+  overlapsAny,
+  subtractAll,
+} from '../schedules/source-coverage.ts'
 import { findStaleRuns, type StaleRun } from '../schedules/stale-runs.ts'
 import { findReadRefusal, requireReader } from '../teams/admit-reads.ts'
 import { requireDagOwner } from '../teams/admit-writes.ts'
@@ -119,7 +126,7 @@ async function repeatRuns(
   const schedule = await findSchedule(scheduleName, store)
   const version = schedule.target.kind === 'dag' ? schedule.target.version : null
   const contexts = runs.map(({ context }) => context)
-  const { awaited } = await checkSources(schedule, contexts, store)
+  const { awaited, unserved } = await checkSources(schedule, contexts, store)
   const backfillId = deps.newId()
   const minute = Math.floor((await store.readClock()) / 60_000)
   const admission = { gate: () => halveLimits(deps.admission.gate()), kick: () => undefined }
@@ -130,6 +137,17 @@ async function repeatRuns(
     const sources = handled.filter((each) => run.reads.some((read) => hasRead(read, each.run)))
     if (sources.some(({ newRunId }) => newRunId === undefined))
       throw new AppError('CONFLICT_OUTPUTS_UNAVAILABLE', 'a source has to be repaired first')
+    // A new run on incomplete sources would take the due time off the list.
+    for (const shortfall of waitsForCoverage(schedule) ? unserved : []) {
+      const held = [intervalOfTimes(run.context)]
+      const repeated = sources.flatMap(({ run: { dagId, context } }) =>
+        dagId === shortfall.source.dag?.dagId ? intervalOfTimes(context) : [],
+      )
+      const uncovered = subtractAll(shortfall.uncovered, repeated).filter((gap) => overlapsAny(gap, held))
+      if (uncovered.length === 0) continue
+      const shown = await hidePrivateRuns({ ...shortfall, held, uncovered }, schedule, store)
+      throw new AppError('CONFLICT_OUTPUTS_UNAVAILABLE', `${describeShortfall(shown)}; backfill it first`)
+    }
     const runId = await findFreeId(run, minute, store)
     const parameters = keepValues(run, dag, run.isOwn ? valuesOf(schedule, dag.plan) : {})
     const times = inheritTimes(run) ?? run.context
