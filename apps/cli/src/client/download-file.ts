@@ -1,15 +1,12 @@
-import { createWriteStream } from 'node:fs'
-import { rename, rm } from 'node:fs/promises'
-import { pipeline } from 'node:stream/promises'
+import { rename, rm, stat, writeFile } from 'node:fs/promises'
 
 /** The file is there when it is whole. Gives its size in bytes. */
 export async function writeWhole(file: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
   const partial = `${file}.partial`
   try {
-    const stream = createWriteStream(partial)
-    await pipeline(chunks, stream)
+    await writeFile(partial, chunks)
     await rename(partial, file)
-    return stream.bytesWritten
+    return (await stat(file)).size
   } catch (error) {
     await rm(partial, { force: true })
     throw error

@@ -1,6 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto'
-import { createReadStream, createWriteStream } from 'node:fs'
-import { lstat, mkdir, readdir, rename, rm, stat, utimes } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
+import { lstat, mkdir, readdir, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -49,7 +49,8 @@ export async function fetchLocalCopy(file: RemoteFile, cache: LocalCacheOptions)
     }
   }
   try {
-    await guard(() => pipeline(hashed, createWriteStream(partial, { flags: 'wx' })))
+    // A write stream can fail before it has created its file, which would then outlive the clean-up.
+    await guard(() => writeFile(partial, hashed(), { flag: 'wx' }))
     const path = join(directory, `${id}.${hash.digest('hex')}`)
     await rename(partial, path)
     return path
