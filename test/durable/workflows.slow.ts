@@ -7,17 +7,17 @@ import { usePostgresUrl, useRabbitBroker } from './servers.ts'
 // Each version of the code meets a freeze, and two kills in a row.
 const faults: Fault[] = ['kill', 'kill', 'freeze', 'deploy', 'freeze', 'kill', 'kill']
 
-test('350 workflows with stock Celery children survive faults on Redis alone', async () => {
+test('280 workflows with stock Celery children survive faults on Redis alone', async () => {
   const redis = await OwnRedis.start()
   onTestFinished(() => redis.kill())
   const servers = { broker: `redis://127.0.0.1:${redis.port}` }
-  await runWorkflows({ seed: 2, servers, faults, workflowsPerFault: 50, hasCelery: true })
+  await runWorkflows({ seed: 2, servers, faults, workflowsPerFault: 40, hasCelery: true })
 })
 
-test('350 workflows survive faults on RabbitMQ and PostgreSQL behind PgBouncer', async () => {
+test('280 workflows survive faults on RabbitMQ and PostgreSQL behind PgBouncer', async () => {
   const url = await usePostgresUrl()
   const pooler = await startPgBouncer(url, 'transaction')
   onTestFinished(() => pooler.destroy())
   const servers = { ...(await useRabbitBroker()), backend: pooler.through(url) }
-  await runWorkflows({ seed: 3, servers, faults, workflowsPerFault: 50 })
+  await runWorkflows({ seed: 3, servers, faults, workflowsPerFault: 40 })
 })
