@@ -54,11 +54,18 @@ def note(task_id, *what, request=None):
         )
 
 
+def wait_for_mark(name):
+    while not (FOLDER / name).exists():
+        time.sleep(0.01)
+
+
 def die_once(task_id, stage):
     """A call whose id ends in the name of a stage kills its process there."""
     marker = FOLDER / f"died-{task_id}"
     if str(task_id).endswith(f"@{stage}") and not marker.exists():
         marker.touch()
+        # Prefork silently repeats a call if its main process has not yet heard that the child took it.
+        wait_for_mark(f"accepted-{task_id}")
         os.kill(os.getpid(), signal.SIGKILL)
 
 
@@ -102,6 +109,10 @@ for each in ("worker_process_init", "worker_process_shutdown"):
 
 
 class NotedRequest(Request):
+    def on_accepted(self, *args, **kwargs):
+        super().on_accepted(*args, **kwargs)
+        (FOLDER / f"accepted-{self.id}").touch()
+
     def on_timeout(self, soft, timeout):
         note(self.id, "Request.on_timeout", soft, timeout)
         super().on_timeout(soft, timeout)
@@ -122,6 +133,7 @@ class Noted(Task):
 
     def on_retry(self, error, task_id, *_):
         note(task_id, "on_retry", repr(error))
+        (FOLDER / f"retried-{task_id}-{self.request.retries}").touch()
 
     def on_failure(self, error, task_id, *_):
         note(task_id, "on_failure", type(error).__name__)
@@ -176,6 +188,9 @@ def fail(self, *_):
 
 @task()
 def flaky(self, countdown):
+    # Celery stores RETRY after it has sent the next attempt, and can write it over that one's SUCCESS.
+    if self.request.retries:
+        wait_for_mark(f"retried-{self.request.id}-{self.request.retries - 1}")
     if self.request.retries < 2:
         raise self.retry(exc=OSError("busy"), countdown=countdown)
     return [self.request.retries, sorted(self.request.headers or {})]
