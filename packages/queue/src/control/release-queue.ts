@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
 import {
   AppError,
   lineTiming,
   type Broker,
+  type Clock,
   type Delivery,
   type LineClaim,
   type TaskLineStore,
 } from '@celeriac/core'
+import { sleep, systemClock } from '@celeriac/runtime'
 import { noteHeader, type CallNote } from '../limits/call-note.ts'
 import { decodeMessage, encodeTravellingNote } from '../limits/stored-call.ts'
 import { parseLine } from '../limits/stores/line-text.ts'
@@ -16,13 +17,17 @@ import { copyOf } from '../worker/delivery/redelivery.ts'
 /** Waits a moment for the leases of a killed worker to run out. Rejects when the holder must be alive. */
 export type LeaseWait = () => Promise<void>
 
-export function createLeaseWait(queue: string, onStart: (notice: string) => void): LeaseWait {
+export function createLeaseWait(
+  queue: string,
+  onStart: (notice: string) => void,
+  clock: Clock = systemClock,
+): LeaseWait {
   const held = `a worker still holds calls of ${queue}`
   let seconds = 0
   return async () => {
     if (seconds++ === 0) onStart(`${held}; waiting up to a minute`)
     if (seconds > 60) throw new AppError('CONFLICT_QUEUE_RESERVED', `${held}; stop it, and release again`)
-    await sleep(1_000)
+    await sleep(1_000, clock)
   }
 }
 
@@ -54,7 +59,7 @@ export async function releaseLimited(
       continue
     }
     // The store notices a change of the rules only after a while.
-    if (claims.length === 0 && ++pauses <= 4) await sleep(lineTiming.rulesMs)
+    if (claims.length === 0 && ++pauses <= 4) await sleep(lineTiming.rulesMs, systemClock)
     else if (claims.length === 0) throw stuck(`${waiting} calls remain in the limit store`)
     if (claims.some(({ id }) => released.has(id))) throw stuck('a worker has stored a released call again')
     const messages = claims.map((claim) => {

@@ -1,7 +1,7 @@
 import { Reject } from '@celeriac/tasks'
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
-import { releaseLimited } from '../../src/control/release-queue.ts'
+import { createLeaseWait, releaseLimited } from '../../src/control/release-queue.ts'
 import { MemoryLimitStore } from '../../src/limits/memory-limit-store.ts'
 import { entryPrefixOf } from '../../src/limits/stored-call.ts'
 import { limitedApp } from './limited-app.ts'
@@ -56,6 +56,18 @@ test('a release takes the calls that a killed worker had claimed, and those that
   cut.mockRestore()
   expect(await limitStore.wakeCalls([entryPrefixOf(calls[2].id)])).toBe(1)
   expect(await releaseLimited(limitStore, await connect(), 'celery', () => pass(5_000, 5_000))).toBe(2)
+})
+
+test('a release says once that it waits for a lease, and gives up on a holder that lives', async () => {
+  const { clock, pass } = await limitedApp()
+  const notices: string[] = []
+  const wait = createLeaseWait('celery', (notice) => notices.push(notice), clock)
+  const outcome = (async () => {
+    for (let turn = 0; turn < 100; turn++) await wait()
+  })().catch(String)
+  await pass(101_000, 1_000)
+  expect(await outcome).toContain('stop it, and release again')
+  expect(notices).toEqual(['a worker still holds calls of celery; waiting up to a minute'])
 })
 
 test('a worker that starts during the release of its queue stops the release, and loses no call', async () => {
