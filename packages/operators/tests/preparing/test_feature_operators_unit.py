@@ -66,6 +66,25 @@ def test_binning_reports_the_information_value_with_missing_values_as_a_bin(work
         assert dict(result.chart("iv", 2)["bars"])[name] == pytest.approx(((bad - good) * np.log(bad / good)).sum())
 
 
+def test_edges_without_a_label_give_the_bands_of_pandas_as_text_that_sorts(workspace: Workspace) -> None:
+    rows = pd.DataFrame({"pay": [-5, 3000, 3000.5, 6000, 1e9, None], "age": range(6)})
+    params = {"edges": {"pay": [6000, 3000]}, "keep_original": True}
+    fitted = workspace.run("algo_local_binning", params, stored(workspace, rows))
+    names = ["1: up to 3000", "2: over 3000 to 6000", "3: over 6000"]
+    bands = pd.cut(rows.pay, [-np.inf, 3000, 6000, np.inf], labels=names).astype(object).fillna("(missing)").tolist()
+    assert list(fitted.columns()) == ["pay", "age", "pay_bin"]
+    assert fitted.columns()["pay_bin"] == bands
+    assert fitted.chart("bins", 2)["rows"] == [["pay", band, bands.count(band)] for band in dict.fromkeys(bands)]
+    later = workspace.run("algo_local_binning", {}, workspace.table({"pay": [4000]}), fitted.out(1))
+    assert later.columns()["pay_bin"] == [names[1]]
+    numbered = workspace.run("algo_local_binning", params | {"output": "index"}, stored(workspace, rows))
+    assert numbered.columns()["pay_bin"] == [0, 0, 1, 1, 2, 3]
+    many = workspace.run(
+        "algo_local_binning", {"edges": {"x": list(range(11))}}, workspace.table({"x": list(range(12))})
+    ).columns()["x"]
+    assert many == sorted(set(many))
+
+
 def test_an_encoded_identifier_says_nothing_about_the_label_of_its_row(workspace: Workspace) -> None:
     table = workspace.table({"id": [str(row) for row in credit().index], "y": credit().y.tolist()})
     fitted = workspace.run("algo_local_target_encode", {"y_col": "y"}, table)
@@ -113,7 +132,10 @@ def test_a_served_time_is_read_in_the_zone_of_the_training_table(workspace: Work
 @pytest.mark.parametrize(
     ("name", "params", "message"),
     [
-        ("binning", {}, "y_col: is needed"),
+        ("binning", {}, "edges: is needed, unless a fitted transform is wired to input 1 or a label"),
+        ("binning", {"edges": {"txet": [1]}}, 'did you mean "text"'),
+        ("binning", {"edges": {"n": [1]}, "columns": ["n", "y"]}, 'has none for "y"'),
+        ("binning", {"edges": {"text": [1]}}, '"text" is string, not a number'),
         ("binning", {"y_col": "n"}, "exactly 2 distinct values"),
         ("binning", {"y_col": "y", "columns": ["y"]}, "contains the label"),
         ("binning", {"y_col": "y", "edges": {"m": [1]}}, "not among the columns"),

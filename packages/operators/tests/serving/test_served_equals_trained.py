@@ -165,6 +165,16 @@ def test_unknown_categories_are_counted(workspace: Workspace, name: str) -> None
         assert "\"plan\" in 20 of 50 rows (' gold', 'Gold')" in scored.raw["warnings"][0]["message"]
 
 
+def test_a_served_model_puts_raw_numbers_into_its_bands(workspace: Workspace) -> None:
+    table = workspace.table({"pay": [1000, 3000, 3001, None] * 15, "y": [0, 0, 1, 1] * 15})
+    banded = workspace.run("algo_local_binning", {"edges": {"pay": [3000]}}, table).out()
+    encoded = workspace.run("algo_local_one_hot", {"columns": ["pay"]}, banded).out()
+    model = workspace.run("algo_local_model_2c_l", {"y_col": "y"}, encoded).out()
+    uri = workspace.run("algo_local_model_deploy", {}, model).out()["uri"]
+    scored = batch(workspace, uri, workspace.dataset("new.csv", "id,pay\n1,3000\n2,3000.5\n3,\n"))
+    assert [score > 0.5 for score in scores_of(scored)] == [False, True, True]
+
+
 def test_a_batch_keeps_na_as_a_category_of_an_imported_model(workspace: Workspace) -> None:
     frame = pd.DataFrame({"region": ["NA", "EU", "AS"] * 10})
     encoder = make_column_transformer((OneHotEncoder(handle_unknown="ignore"), ["region"]))

@@ -62,6 +62,13 @@ const fill: ColumnRule = (before, params) => ({
   isExact: params['indicator'] !== true,
 })
 
+/** Without a label, the edges name the columns. */
+const binning: ColumnRule = (before, params) => {
+  const names = [...entriesIn(params['edges']).keys()]
+  const isByEdges = typeof params['y_col'] !== 'string' && names.length > 0
+  return transform(before, isByEdges ? { ...params, columns: names, exclude: null } : params)
+}
+
 /** A label of more than two classes gives a column for each, unless one of them is named. */
 const targetEncode: ColumnRule = (before, params) => {
   const { columns, isExact } = transform(before, params)
@@ -86,7 +93,7 @@ const rules = new Map<string, ColumnRule>([
   ['dbscan', adding('cluster')],
   ['isolation_forest', adding('anomaly', 'anomaly_score')],
   ['scale', transform],
-  ['binning', transform],
+  ['binning', binning],
   ['target_encode', targetEncode],
   ...Object.entries(preparationRules),
 ])

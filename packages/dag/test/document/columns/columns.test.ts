@@ -43,6 +43,7 @@ test.each([
   ['pca', { columns: ['a', 'b'], n_components: 2 }, 0, 'c pc1 pc2', true],
   ['pca', { exclude: ['c'] }, 0, 'c pc1', false],
   ['binning', { y_col: 'c', keep_original: true }, 0, 'a b c a_bin b_bin', false],
+  ['binning', { edges: { b: [1] }, keep_original: true }, 0, 'a b c b_bin', true],
   ['target_encode', { columns: ['a'] }, 0, 'a b c', false],
   ['tfidf', { columns: ['a'] }, 0, 'b c', false],
   ['pivot', { keys: ['c'], names_from: 'a' }, 0, 'c', false],

@@ -26,7 +26,7 @@ def fitted_step(operator: str, algo_name: str, params: dict[str, Any], rows: Row
 
 def _uses_labels(algo_name: str, params: dict[str, Any]) -> bool:
     if algo_name == "algo_local_binning":
-        return params["output"] == "woe" or params["method"] == "tree"
+        return params["y_col"] is not None and (params["output"] == "woe" or params["method"] == "tree")
     if algo_name == "algo_local_select_features":
         return params["method"] != "variance"
     return params.get("target" if algo_name == PYTHON_STEP else "y_col") is not None

@@ -14,7 +14,7 @@ from ..transforms.pca import Pca
 
 # These kinds of transforms only put a column into a form that a learner takes. All others compute new values.
 LOSSLESS = ("label_encode", "standardize", "log_scale", "select_features")
-ENCODINGS = (*LOSSLESS, "fill_missing", "one_hot", "target_encode", "binning", "pca")
+ENCODINGS = (*LOSSLESS, "fill_missing", "one_hot", "target_encode", "binning", "bands", "pca")
 
 
 def count_missing(table: TableArtifact) -> dict[str, int]:

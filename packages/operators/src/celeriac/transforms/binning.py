@@ -65,6 +65,38 @@ class Binning(ColumnTransform):
         return [pa.array(np.array([each["woe"] for each in spec["bins"]])[found])]
 
 
+class Bands(Binning):
+    """Replaces each number by the name or the index of its bin, and needs no label.
+
+    The state is that of Binning, with the output "name" or "index", and without "iv", "positives" and "woe".
+    """
+
+    kind = "bands"
+
+    @classmethod
+    def cut(cls, table: pa.Table, edges: dict[str, list[float]], *, output: str, suffix: str | None) -> Bands:
+        specs = []
+        for name, given in edges.items():
+            spec = column_spec(table, name, edges=sorted({float(edge) for edge in given}))
+            names = _name_bands(spec["edges"])
+            rows = np.bincount(bins_of(table.column(name), spec), minlength=len(names))
+            specs.append(spec | {"bins": [{"label": each, "rows": int(rows[i])} for i, each in enumerate(names)]})
+        return cls({"columns": specs, "output": output, "suffix": suffix})
+
+    def compute(self, column: pa.ChunkedArray, spec: Spec) -> list[Column]:
+        if self.state["output"] == "index":
+            return super().compute(column, spec)
+        return [pa.array([each["label"] for each in spec["bins"]]).take(bins_of(column, spec))]
+
+
+def _name_bands(edges: list[float]) -> list[str]:
+    """Each name starts with a number, so that tables and charts list the bands in order."""
+    ends = [repr(edge).removesuffix(".0") for edge in edges]
+    ranges = [f"up to {ends[0]}", *(f"over {low} to {high}" for low, high in pairwise(ends)), f"over {ends[-1]}"]
+    width = len(str(len(ranges)))
+    return [*(f"{number:0{width}}: {text}" for number, text in enumerate(ranges, 1)), "(missing)"]
+
+
 def bins_of(column: pa.ChunkedArray, spec: Spec) -> np.ndarray:
     """The index of each row's bin."""
     if "values" in spec:
