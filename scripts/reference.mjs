@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { apiPage } from './reference/api.mjs'
+import { apiPages } from './reference/api.mjs'
 import { cliPage } from './reference/cli.mjs'
 import { withEmbeddedFiles } from './reference/embedded-files.mjs'
 import { jsonOutputPage } from './reference/json-output.mjs'
@@ -33,6 +33,7 @@ export async function renderReference() {
       { exchange: fixed.eventExchange, queue: events.name, routingKey: 'task.#' },
     ],
   }
+  const api = apiPages(scheduler.openApiDocument(scheduler.routes, cli.cliVersion))
   const algorithms = await runtime.loadAlgorithms([runtime.builtinAlgorithmsDir()])
   const reference = {
     'states.md': states(core),
@@ -48,9 +49,9 @@ export async function renderReference() {
     }),
     'topology.md': topology(withHistory, queueArguments),
     'algorithms.md': algorithmPages(algorithms, await import('@celeriac/dag')),
-    'api.md': apiPage(scheduler.openApiDocument(scheduler.routes, cli.cliVersion)),
+    ...api.pages,
     'cli.md': await cliPage(cli),
-    'json-output.md': jsonOutputPage(cli, contracts),
+    'json-output.md': api.linkSchemas('json-output.md', jsonOutputPage(cli, contracts)),
   }
   return {
     ...Object.fromEntries(Object.entries(reference).map(([file, page]) => [`reference/${file}`, page])),

@@ -1,4 +1,5 @@
-// docs/reference/api.md: the OpenAPI document for people.
+// docs/reference/api.md and a page for each group of routes: the OpenAPI document for people.
+import { posix } from 'node:path'
 import { anchorOf, fence, link, note, table } from './markdown.mjs'
 import { fieldTable, meaningOf, typeText } from './schema-table.mjs'
 
@@ -36,7 +37,25 @@ const exampleQueries = {
 }
 const files = { 'application/yaml': 'first.yaml', 'text/csv': 'tumours.csv' }
 
-export function apiPage(document) {
+/** Errors that most routes can give. The first page lists them, and the tables of the routes leave them out. */
+const routineErrors = [
+  ['400', 'VALIDATION_BODY_INVALID', 'takes parameters or a body'],
+  ['401', 'AUTH_TOKEN_INVALID AUTH_TOKEN_MISSING', 'needs a token'],
+  ['403', 'AUTH_FORBIDDEN', 'needs a token'],
+  ['408', 'VALIDATION_BODY_TIMEOUT', 'takes a body'],
+  ['413', 'VALIDATION_BODY_TOO_LARGE', 'takes a body'],
+  ['415', 'VALIDATION_CONTENT_TYPE', 'takes a body'],
+  ['500', 'INTERNAL_ERROR', 'meets a bug'],
+  ['503', 'STORE_UNAVAILABLE', 'uses the database'],
+]
+
+const titles = { dags: 'DAGs', datasets: 'Data sets', articles: 'Iris example' }
+const titleOf = (tag) => titles[tag] ?? tag[0].toUpperCase() + tag.slice(1)
+const fileOf = (tag) => `api/${tag === 'articles' ? 'iris' : tag}.md`
+const codeList = (codes) => codes.map((code) => `\`${code}\``).join(', ')
+
+/** Returns the pages by their path below docs/reference, and a function that points another page's links at the schemas. */
+export function apiPages(document) {
   const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({
       path,
@@ -44,39 +63,98 @@ export function apiPage(document) {
       ...operation,
     })),
   )
-  const groups = document.tags.map(({ name, description }) => {
-    const own = operations.filter(({ tags }) => tags[0] === name)
-    return `## ${titleOf(name)}\n\n${description}\n\n${own.map((each) => operationText(each, document)).join('\n')}`
-  })
-  const rows = operations.map(({ method, path, summary, ...access }) => [
-    link(`\`${method} ${path}\``, `#${anchorOf(`${method} ${path}`)}`),
-    access['x-least-role'] ?? (access.security.length === 0 ? 'public' : 'loopback'),
-    summary,
+  const groups = document.tags.map((tag) => ({
+    ...tag,
+    operations: operations.filter(({ tags }) => tags[0] === tag.name),
+  }))
+  const { schemas } = document.components
+  const homes = placeSchemas(schemas, groups)
+  const filesByAnchor = new Map([...homes].map(([id, file]) => [anchorOf(id), file]))
+  const linkSchemas = (file, text) =>
+    text.replaceAll(/\]\((?:api\.md)?#([\w-]+)\)/g, (whole, anchor) => {
+      const home = filesByAnchor.get(anchor)
+      if (home === undefined) return whole
+      return `](${home === file ? '' : posix.relative(posix.dirname(file), home)}#${anchor})`
+    })
+  const withSchemas = (file, text) => {
+    const own = Object.entries(schemas).filter(([id]) => homes.get(id) === file)
+    const section = own.map(([id, schema]) => schemaText(id, schema)).join('\n\n')
+    return [
+      file,
+      linkSchemas(file, own.length === 0 ? text : `${text}\n## Schemas\n\n${section.trimEnd()}\n`),
+    ]
+  }
+  const pages = Object.fromEntries([
+    withSchemas('api.md', overviewText(document, groups)),
+    ...groups.map((group) => withSchemas(fileOf(group.name), groupText(group, document))),
   ])
-  return `# HTTP interface
+  return { pages, linkSchemas }
+}
+
+/** A schema stands with the first group that uses it, or on the first page if many groups or none do. */
+function placeSchemas(schemas, groups) {
+  const collect = (value, found) => {
+    for (const [, id] of JSON.stringify(value).matchAll(/"#\/components\/schemas\/([^"]+)"/g))
+      if (!found.has(id)) collect(schemas[id], found.add(id))
+    return found
+  }
+  const uses = groups.map(({ name, operations }) => ({ name, ids: collect(operations, new Set()) }))
+  return new Map(
+    Object.keys(schemas).map((id) => {
+      const users = uses.filter(({ ids }) => ids.has(id))
+      return [id, users.length === 0 || users.length > 4 ? 'api.md' : fileOf(users[0].name)]
+    }),
+  )
+}
+
+function overviewText(document, groups) {
+  const rows = groups
+    .filter(({ name }) => name !== 'articles')
+    .map(({ name, description }) => [link(titleOf(name), fileOf(name)), description])
+  const errors = routineErrors.map(([status, codes, when]) => [status, codeList(codes.split(' ')), when])
+  return `# HTTP API
 
 ${note}
-${document.info.description}
+${table(['group', ''], rows)}
+The [Iris example](${fileOf('articles')}) has routes of its own, which new programs do not need.
+
+## Conventions
+
+${document.info.description.split('\n\n').slice(1).join('\n\n')}
 
 A running scheduler serves this reference as an OpenAPI ${document.openapi} document at \`/api/openapi.json\`. Bodies are JSON unless a route
 says otherwise. Timestamps are ISO 8601 in UTC with milliseconds. The examples assume:
 
 ${fence('sh', `export CELERIAC_SERVER=http://127.0.0.1:8780\nexport CELERIAC_API_TOKEN=$(cat .celeriac/token)`)}
-The table gives each route's minimum role. An API token also needs that role's scope: \`read\` for viewer, \`run\` for editor and
+## Roles
+
+Each group's table gives the minimum role for its routes. An API token also needs that role's scope: \`read\` for viewer, \`run\` for editor and
 \`admin\` for admin. \`public\` routes need no token. \`loopback\` routes need none from the same machine, and a viewer's token
 otherwise. See [accounts](../operations/accounts.md).
 
-${table(['route', 'role', ''], rows)}
-${groups.join('\n')}
-## Schemas
+## Common errors
 
-${Object.entries(document.components.schemas)
-  .map(([id, schema]) => schemaText(id, schema))
-  .join('\n')}`
+The routes do not repeat these errors, whose body is [ProblemDetails](#problemdetails). [Error codes](errors.md) explains each code.
+
+${table(['status', 'code', 'from any route that'], errors)}`
 }
 
-const titles = { dags: 'DAGs', articles: 'Iris example' }
-const titleOf = (tag) => titles[tag] ?? tag[0].toUpperCase() + tag.slice(1)
+function groupText({ name, description, operations }, document) {
+  const rows = operations.map(({ method, path, summary, ...access }) => [
+    link(`\`${method} ${path}\``, `#${anchorOf(`${method} ${path}`)}`),
+    access['x-least-role'] ?? (access.security.length === 0 ? 'public' : 'loopback'),
+    summary,
+  ])
+  return `# HTTP API: ${titleOf(name)}
+
+${note}
+${description} The [overview](../api.md) covers roles and the errors that any route can give.
+
+${table(['route', 'role', ''], rows)}
+## Routes
+
+${operations.map((each) => operationText(each, document)).join('\n')}`
+}
 
 function operationText(operation, document) {
   const { method, path, summary, description, operationId, parameters, requestBody } = operation
@@ -123,24 +201,23 @@ function bodyText({ required, content }) {
   return `Body${required ? '' : ' (optional)'}:\n\n${lines.join('\n')}`
 }
 
-/** Errors bear their codes; what each means is on a page of its own. */
+/** Errors show only their codes, which a page of their own explains. */
 function answerTable(responses) {
-  const rows = Object.entries(responses).map(([status, { description, content = {}, headers = {} }]) => {
-    const codes = [...description.matchAll(/`([A-Z]+_[A-Z_]+)`: /g)].map(([, code]) => `\`${code}\``)
-    if (codes.length > 0)
-      return [
-        status,
-        codes.join(', '),
-        Object.values(content)
-          .map(({ schema }) => typeText(schema))
-          .join('; '),
-      ]
+  const rows = Object.entries(responses).flatMap(([status, { description, content = {}, headers = {} }]) => {
+    const codes = [...description.matchAll(/`([A-Z]+_[A-Z_]+)`: /g)].map(([, code]) => code)
+    if (codes.length > 0) {
+      const body = Object.values(content)
+        .map(({ schema }) => typeText(schema))
+        .join('; ')
+      const isRoutine = routineErrors.some((each) => each[0] === status && each[1] === codes.join(' '))
+      return isRoutine && body.startsWith('[ProblemDetails]') ? [] : [[status, codeList(codes), body]]
+    }
     const bodies = Object.entries(content).map(([type, { schema, 'x-itemSchema': item }]) => {
       const text = item === undefined ? typeText(schema) : `${typeText(item)}, one per event`
       return type === 'application/json' ? text : `\`${type}\`: ${text}`
     })
     const location = headers.Location === undefined ? '' : ' Its address is in `Location`.'
-    return [status, `${description.replace(/\.?$/, '.')}${location}`, bodies.join('; ') || 'none']
+    return [[status, `${description.replace(/\.?$/, '.')}${location}`, bodies.join('; ') || 'none']]
   })
   return table(['status', 'answer', 'body'], rows).trimEnd()
 }

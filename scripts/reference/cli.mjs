@@ -11,6 +11,10 @@ const silentIo = {
   rows: 40,
 }
 
+const serverFlags = ['--server', '--token', '--team', '--context', '--data-dir']
+const globalFlags = ['--json', '--config', ...serverFlags]
+const optionHead = ['option', 'environment', 'default', 'meaning']
+
 export async function cliPage({
   buildProgram,
   commandsOf,
@@ -38,6 +42,9 @@ export async function cliPage({
     ])
     return `**${group.replace(':', '')}**\n\n${table(['command', ''], rows)}`
   })
+  const globalRows = listOptions(new Map(commands).get('runs'), defaultText).filter(([flags]) =>
+    globalFlags.includes(flagOf(flags)),
+  )
   return `# Command line
 
 ${note}
@@ -46,6 +53,11 @@ Use [\`--json\`](json-output.md) in scripts. A flag takes precedence over the en
 [default](configuration.md). \`NO_COLOR\` is respected, and live screens appear only on a terminal.
 
 ${index.join('\n')}
+## Global options
+
+Each command says which of these it takes. The _server options_ are all but \`--json\` and \`--config\`.
+
+${table(optionHead, globalRows)}
 ## Exit codes
 
 ${table(
@@ -53,37 +65,49 @@ ${table(
   Object.values(exitCodes).map(({ code, meaning }) => [code, meaning]),
 )}
 ${commands
-  .map(([name, command]) => commandText(name, command, { commandHelp, defaultText, jsonOutputs }))
+  .map(([name, command]) => commandText(name, command, { commandHelp, defaultText, jsonOutputs, globalRows }))
   .join('\n')}`
 }
 
-function commandText(name, command, { commandHelp, defaultText, jsonOutputs }) {
+function commandText(name, command, { commandHelp, defaultText, jsonOutputs, globalRows }) {
   const usage = `celeriac ${name} ${command.usage()}`
   const args = command.registeredArguments.map((argument) => [
     `\`${argument.required ? `<${argument.name()}>` : `[${argument.name()}]`}\``,
     argument.description,
   ])
-  const options = command.options
-    .filter(({ long }) => long !== '--help-all')
-    .map((option) => [
-      `\`${option.flags}\``,
-      environmentOf(option),
-      defaultOf(option, defaultText),
-      meaningOf(option),
-    ])
+  const rows = listOptions(command, defaultText)
+  const options = rows.filter((row) => !globalRows.some((each) => each.join() === row.join()))
+  const flags = rows.filter((row) => !options.includes(row)).map(([each]) => flagOf(each))
   const shapes = Object.keys(jsonOutputs).filter(
     (key) => key === name || key.startsWith(`${name} -`) || key.startsWith(`${name} <`),
   )
   const json = link('`--json`', `json-output.md#${anchorOf(`celeriac ${shapes[0]}`)}`)
+  const hasServerFlags = serverFlags.every((flag) => flags.includes(flag))
+  const taken = [
+    ...flags
+      .filter((flag) => !hasServerFlags || !serverFlags.includes(flag))
+      .map((flag) => (flag === '--json' && shapes.length > 0 ? json : code(flag))),
+    ...(hasServerFlags ? ['the [server options](#global-options)'] : []),
+  ]
   return `## celeriac ${name}
 
-${sentence(command.description())}${shapes.length === 0 ? '' : ` Takes ${json}.`}
+${sentence(command.description())}${taken.length === 0 ? '' : ` Takes ${new Intl.ListFormat('en-GB').format(taken)}.`}
 
 ${fence('sh', usage)}
-${args.length === 0 ? '' : `${table(['argument', 'meaning'], args)}\n`}${table(['option', 'environment', 'default', 'meaning'], options)}
-${fence('sh', commandHelp[name].examples.join('\n'))}`
+${args.length === 0 ? '' : `${table(['argument', 'meaning'], args)}\n`}${options.length === 0 ? '' : `${table(optionHead, options)}\n`}${fence('sh', commandHelp[name].examples.join('\n'))}`
 }
 
+const listOptions = (command, defaultText) =>
+  command.options
+    .filter(({ long }) => long !== '--help-all')
+    .map((option) => [
+      code(option.flags),
+      environmentOf(option),
+      defaultOf(option, defaultText),
+      meaningOf(option),
+    ])
+
+const flagOf = (flags) => /--[\w-]+/.exec(flags)[0]
 const sentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}.`
 const code = (text) => (text === '' ? '–' : `\`${text}\``)
 function environmentOf({ setting, long }) {
@@ -105,5 +129,5 @@ function meaningOf(option) {
     option.argChoices === undefined
       ? ''
       : ` One of ${option.argChoices.map((choice) => `\`${choice}\``).join(', ')}.`
-  return `${text}${choices}`
+  return choices === '' ? text : `${text.replace(/\.?$/, '.')}${choices}`
 }

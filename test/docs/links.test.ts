@@ -84,7 +84,8 @@ const below = (folder: string): string[] => pages.filter((page) => page.startsWi
 
 test.each([
   ['README.md', ['docs/README.md']],
-  ['docs/README.md', userPages.filter((page) => !page.includes('/runbooks/Celeriac'))],
+  ['docs/README.md', userPages.filter((page) => !/\/runbooks\/Celeriac|\/api\//.test(page))],
+  ['docs/reference/api.md', below('docs/reference/api/')],
   ['docs/operations/runbooks/README.md', below('docs/operations/runbooks/')],
   ['docs/contributing/README.md', below('docs/contributing/')],
 ])('%s links to each of its pages', (index, expected) => {
