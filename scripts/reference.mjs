@@ -36,7 +36,6 @@ export async function renderReference() {
   const api = apiPages(scheduler.openApiDocument(scheduler.routes, cli.cliVersion))
   const algorithms = await runtime.loadAlgorithms([runtime.builtinAlgorithmsDir()])
   const reference = {
-    'states.md': states(core),
     'errors.md': errors(core),
     'warnings.md': warnings(core),
     'document-problems.md': problems(contracts),
@@ -47,7 +46,7 @@ export async function renderReference() {
       'Command line': cli.clientConfigSchema,
       'Command line: inspect, control, events, call, purge, parked': cli.callConfigSchema,
     }),
-    'topology.md': topology(withHistory, queueArguments),
+    'messages.md': withGeneratedEnd('messages.md', [topology(withHistory, queueArguments), states(core)]),
     'algorithms.md': algorithmPages(algorithms, await import('@celeriac/dag')),
     ...api.pages,
     'cli.md': await cliPage(cli),
@@ -64,6 +63,14 @@ export async function renderReference() {
   }
 }
 
+/** Keeps the hand-written start of a reference page, and replaces everything after the marker. */
+function withGeneratedEnd(file, sections) {
+  const marker =
+    '<!-- `npm run docs:reference` writes the rest of this page from the code; a test compares. Do not edit below. -->\n'
+  const [start] = readFileSync(join(root, 'docs', 'reference', file), 'utf8').split(`\n${marker}`)
+  return [start, marker, ...sections].join('\n')
+}
+
 function states(core) {
   const diagram = (transitions) =>
     [
@@ -72,15 +79,14 @@ function states(core) {
       ...Object.entries(transitions).flatMap(([from, targets]) => targets.map((to) => `  ${from} --> ${to}`)),
       '```',
     ].join('\n')
-  return `# States\n\n${note}
-## Operator task\n\n${diagram(core.operatorTaskTransitions)}\n
+  return `## States\n\n### Operator task\n\n${diagram(core.operatorTaskTransitions)}\n
 Final: ${core.finalOperatorTaskStates.join(', ')}. Only a rerun leaves a final state. \`packages/core/src/state-machine/states.ts\` documents each state.
 
 ${table(
   ['from', 'to'],
   Object.entries(core.operatorTaskTransitions).map(([from, targets]) => [from, targets.join(', ')]),
 )}
-## Run\n\n${diagram(core.runTransitions)}\n
+### Run\n\n${diagram(core.runTransitions)}\n
 Final: ${core.finalRunStates.join(', ')}. A run is \`failed\` when any of its operator tasks failed.
 
 ${table(
@@ -186,7 +192,7 @@ function topology(built, queueArguments) {
     `\`${queue}\``,
     `\`${routingKey}\``,
   ])
-  return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name. Only schedulers that record the [task history](../guide/task-history.md) declare the two history queues.\n\nClassic queues are declared without a type. They become quorum queues if that is the default of the virtual host, as in a [cluster](../operations/services.md#rabbitmq).\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
+  return `## Broker topology\n\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name. Only schedulers that record the [task history](../guide/task-history.md) declare the two history queues.\n\nClassic queues are declared without a type. They become quorum queues if that is the default of the virtual host, as in a [cluster](../operations/services.md#rabbitmq).\n\n### Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n### Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n### Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
 }
 
 function algorithmPages(catalog, { canonicalParamName, plainParamName, spellManifest }) {

@@ -9,9 +9,10 @@ import { root } from '../support/processes.ts'
 const read = (path) => readFileSync(join(root, path), 'utf8')
 const { pages, elsewhere } = load(read('test/docs/promises.yaml'))
 
-/** Lists the paragraphs, list items and table rows of a page as plain text. */
+/** Lists the paragraphs, list items and table rows of a page as plain text, up to its generated end. */
 const listPassages = (markdown) =>
   markdown
+    .replace(/^<!-- `npm run docs:reference` writes the rest[^]*/m, '')
     .replaceAll(/^```[^]*?^```$|^#.*|^\|.*\n\| *:?-.*/gm, '')
     .split(/\n\n|^ *(?:[-|]|\d+\.) /m)
     .map((text) =>
@@ -52,6 +53,7 @@ test.each([
   'docs/guarantees.md',
   'docs/reference/messages.md',
   'docs/operations/security.md',
+  'docs/reference/security.md',
   'docs/reference/task-behavior.md',
 ])('promises.yaml covers all of %s', (page) => {
   expect(findPageFaults(read(page), pages[page])).toEqual([])

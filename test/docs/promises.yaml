@@ -17,7 +17,7 @@ pages:
         tests:
           - 'test/outage/outages.outage.ts > $name: refused with a time to come back, then all goes on'
           - test/outage/outages.outage.ts > after all of it nothing accepted is lost, every operator has taken effect once, and nothing is left behind
-      - says: [A crash can cause]
+      - says: [A crash can repeat]
         tests:
           - test/chaos/ledger.chaos.ts > with workers, schedulers and the broker broken, every run ends right and every operator takes effect once
           - packages/engine/test/engine.itest.ts > a commit that succeeded although its answer was lost is not done twice
@@ -50,6 +50,40 @@ pages:
       - says: [A crashing operator]
         tests:
           - test/e2e/runs/failures.e2e.ts > a Python process that ends by %s fails its attempt with %s, and the pool heals
+      - says: [A call runs at least once]
+        tests:
+          - 'packages/queue/test/worker/plain/worker-death.journey.ts > a worker is killed: what it ran is delivered to another one, and no child of it stays'
+          - test/interop/python-worker/like-prefork.interop.ts > a Python application has the same results, signals and events as on prefork
+      - says: ["Acknowledged late, on Celeriac's"]
+        tests:
+          - 'packages/queue/test/worker/plain/worker-death.journey.ts > a worker is killed: what it ran is delivered to another one, and no child of it stays'
+          - packages/broker/test/redis-kills.journey.ts > a process on Redis that is killed after any of its commands loses no message and leaves no key
+          - packages/broker/test/redis-faults.itest.ts > a consumer that is cut off loses its lease, and its late ack and requeue do nothing
+      - says: ["Acknowledged late, on Celery's"]
+        tests:
+          - "packages/broker/test/redis-kombu.itest.ts > kombu leaves held messages alone, and each side restores those of the other's dead workers"
+      - says: [Acknowledged early]
+        tests:
+          - packages/queue/test/worker/plain/stopping.test.ts > a task that acknowledges early is not run again by anybody
+          - test/interop/python-worker/gains.interop.ts > two workers share limits and beat entries, and a call that is lost with one is retried whole
+          - test/interop/python-history.interop.ts > records every kind of end, without secrets
+          - apps/scheduler/test/tasks/unreported-ends.itest.ts > a running call ends when its worker no longer has it, or stays silent
+      - says: ["If only a task's child"]
+        tests:
+          - 'packages/queue/test/worker/plain/worker-death.journey.ts > the process of a task is killed: the task fails as WorkerLostError, or is run again if it asks for it'
+          - test/interop/python-worker/like-prefork.interop.ts > a Python application has the same results, signals and events as on prefork
+      - says: [A durable call survives]
+        tests:
+          - test/durable/workflows.chaos.ts > generated workflows end as if no worker had been killed, frozen or deployed
+          - packages/queue/test/durable/on-servers.itest.ts > a durable call outlives its worker on %s, with isolation %s
+      - says: [RabbitMQ confirms]
+        tests:
+          - packages/queue/test/app/calling.test.ts > a call that the broker did not confirm is sent again under its id
+          - packages/queue/test/app/connection.itest.ts > of calls that are made while the connection is cut again and again none is lost
+      - says: [A Redis failover]
+        tests:
+          - test/interop/redis-sentinel.journey.ts > work goes on after a Sentinel failover, %s TLS
+          - test/outage/broker-cluster.outage.ts > nothing that was accepted is lost, and the queues that were made meanwhile have all three members
       - says: [Other branches continue]
         tests:
           - test/e2e/runs/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
@@ -181,7 +215,9 @@ pages:
     advice:
       - Trigger rules decide
       - Stock Celery workers
-      - The reference says
+      - The reference has
+      - Redis needs appendonly
+      - An in-memory broker
 
   docs/reference/messages.md:
     promises:
@@ -352,20 +388,6 @@ pages:
           - apps/scheduler/test/admin-token.test.ts > twenty schedulers that start at once agree on one token, which only its owner can read
           - apps/scheduler/test/admin-token.test.ts > a configured token is used as it is and written nowhere
           - apps/scheduler/test/accounts/stored-secrets.itest.ts > after a restart with a new admin token, only the new one is valid
-      - says: [Passwords have]
-        tests:
-          - apps/scheduler/test/accounts/stored-secrets.itest.ts > a password of %i characters gets %i
-          - apps/scheduler/test/accounts/stored-secrets.itest.ts > the database holds only hashes of passwords and tokens
-          - apps/scheduler/test/accounts/password-hasher.test.ts > the product hashes at the recommended cost
-          - apps/scheduler/test/accounts/password-hasher.test.ts > two hashes run at a time, some wait, and more are refused
-          - apps/scheduler/test/accounts/accounts.itest.ts > an unknown name, a wrong password and a disabled user are answered alike
-          - apps/scheduler/test/accounts/accounts.itest.ts > an unknown name costs a hash as a known one does
-          - apps/scheduler/test/accounts/stored-secrets.itest.ts > the password of a disabled user is hashed like any other
-      - says: [Single sign-on]
-        tests:
-          - apps/scheduler/test/accounts/sso.itest.ts > a response works once, and only with the flow that asked for it
-          - apps/scheduler/test/accounts/sso.itest.ts > an ID token with another nonce is refused
-          - apps/scheduler/test/accounts/stored-secrets.itest.ts > the tokens of the identity provider reach neither the database nor the client
       - says: [Login and API tokens]
         tests:
           - apps/scheduler/test/accounts/stored-secrets.itest.ts > the database holds only hashes of passwords and tokens
@@ -376,38 +398,14 @@ pages:
           - apps/scheduler/test/http/guarded-stream.test.ts > %s ends the stream
           - packages/workflows/test/live/run-events.test.ts > a second after its beginning, then every 15 s, silence is broken by a heartbeat and a look at the database
           - apps/scheduler/test/http/guarded-stream.test.ts > the right to a stream is checked again after 15 seconds
-      - says: [Roles by address]
-        tests:
-          - apps/scheduler/test/accounts/sso-vendors.test.ts > an address that is %s
       - says: [Prediction tokens]
         tests:
           - apps/scheduler/test/api/every-route.itest.ts > %s is closed to a prediction token, unless it is about the token or its models
           - apps/scheduler/test/accounts/prediction-tokens.itest.ts > a token for one model is refused at %s, also while it is cached
-      - says: [Previews need]
-        tests:
-          - test/e2e/runs/embedded-platform.e2e.ts > a token that may not read gets no rows from a preview
-          - test/e2e/runs/embedded-platform.e2e.ts > the audit log has who previewed which query on which connection, without values
       - says: [A restore revives]
         tests:
           - apps/cli/test/backup/revoke-tokens.itest.ts > a restore keeps the tokens, and says that they work again and how to end them
           - apps/cli/test/backup/revoke-tokens.itest.ts > a restore on a terminal asks
-      - says: [Failed logins]
-        tests:
-          - apps/scheduler/test/accounts/login-throttle.test.ts > after five failures a name waits, twice as long each time, and a minute at most; others do not
-          - apps/scheduler/test/accounts/login-throttle.test.ts > an address that tries many names waits too, up to a quarter of an hour; IPv6 counts by network
-          - apps/scheduler/test/accounts/accounts.itest.ts > too many wrong passwords are throttled with a time to wait; other users and addresses are not
-          - test/deploy/alerts.test.ts > %s has a rule test that fires it and one that keeps it quiet
-          - apps/scheduler/test/accounts/stored-secrets.itest.ts > a stored token keeps working while the logins of its user are throttled
-          - test/deploy/http-alerts.journey.ts > CeleriacLoginsFailing fires and stays quiet as its rule tests say
-      - says: [The audit log]
-        tests:
-          - apps/scheduler/test/accounts/stored-secrets.itest.ts > a change is in the audit log when it is answered, and its entry cannot be edited
-          - apps/scheduler/test/accounts/accounts.itest.ts > the audit log tells who did what, and neither it nor the log nor an error tells a secret
-          - apps/scheduler/test/accounts/accounts.itest.ts > a change whose record cannot be written is done all the same, and the log of the process tells
-          - apps/scheduler/test/housekeeping/retention.itest.ts > entries of the audit log go by their own time, over batches
-      - says: [The CLI sends]
-        tests:
-          - apps/cli/test/client/accounts.test.ts > the admin token of the data directory is sent to this machine, and to where its scheduler says it is
       - says: [Only the routes]
         tests:
           - apps/scheduler/test/api/access.itest.ts > only health and logging in are public, and metrics on this machine
@@ -462,15 +460,7 @@ pages:
         tests:
           - test/e2e/canary/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
           - test/e2e/canary/secrets.journey.ts > only admins see what is sensitive, and only on the routes of the operator
-      - says:
-          [
-            Each service replaces,
-            A process knows,
-            Its own secret settings,
-            Variables whose name,
-            The secret parts,
-            For an operator with sensitive,
-          ]
+      - says: [Each service replaces]
         tests:
           - test/e2e/canary/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
           - apps/worker/test/masking.test.ts > a secret that the limit of a line cuts is masked
@@ -478,24 +468,13 @@ pages:
           - packages/operators/tests/security/test_masked_attempts.py > test_a_stock_worker_masks_its_log_and_values
           - packages/operators/tests/security/test_masked_attempts.py > test_a_job_masks_the_secrets_of_its_cluster
           - packages/operators/tests/security/test_masking_unit.py > test_a_variable_with_a_doubtful_name_is_secret_only_if_its_value_looks_so
-      - says:
-          [
-            A secret is also masked,
-            A default such as,
-            Under 8 characters,
-            Any other,
-            For the connections that,
-          ]
+      - says: [A process knows]
         tests:
-          - packages/operators/tests/security/test_masking_unit.py > test_known_secrets_are_masked
+          - test/e2e/canary/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
           - apps/worker/test/masking.test.ts > a value that holds a known secret is masked, with a warning
       - says: [The data directory]
         tests:
           - apps/cli/test/operations/data-directory.test.ts > a start closes a data directory that was open, with the database, the artifacts and that of the demo
-          - apps/cli/test/operations/data-directory.test.ts > a folder with other things in it stays as it is; what is Celeriac’s in it is closed, and the log says so
-          - apps/cli/test/operations/data-directory.test.ts > with artifacts %s the data directory (%s), the umask 0007 gives new files the mode %s
-          - packages/store/test/pglite-data-dir.itest.ts > the files of an embedded database are its owner’s alone, also those that were open and those made later
-          - packages/runtime/test/owner-only.test.ts > a folder that is closed counts as done where that is asked for
       - says: [For a bucket]
         tests:
           - apps/cli/test/operations/data-directory.test.ts > with artifacts %s the data directory (%s), the umask 0007 gives new files the mode %s
@@ -513,11 +492,11 @@ pages:
           - packages/operators/tests/security/test_confined.py > test_an_operator_sees_artifacts_and_files_but_no_secrets
           - packages/operators/tests/security/test_confined.py > test_nothing_is_laid_over_a_folder_that_others_may_enter
           - apps/worker/test/python-command.test.ts > with a data directory the processes are started where its secrets are hidden
-          - packages/operators/tests/security/test_confined.py > test_top_level_files_added_later_stay_hidden_until_a_restart
       - says: [Run less trusted code]
         tests:
           - apps/worker/test/config.test.ts > a worker needs the broker only; the rest has defaults
     advice:
+      - The reference covers
       - Teams prevent accidents
       - Before you open
       - Masking prevents accidents
@@ -529,6 +508,83 @@ pages:
       - one account
       - several accounts
       - Custom algorithms and Python operators
+
+  docs/reference/security.md:
+    promises:
+      - says: [Passwords have]
+        tests:
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > a password of %i characters gets %i
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > the database holds only hashes of passwords and tokens
+          - apps/scheduler/test/accounts/password-hasher.test.ts > the product hashes at the recommended cost
+          - apps/scheduler/test/accounts/password-hasher.test.ts > two hashes run at a time, some wait, and more are refused
+          - apps/scheduler/test/accounts/accounts.itest.ts > an unknown name, a wrong password and a disabled user are answered alike
+          - apps/scheduler/test/accounts/accounts.itest.ts > an unknown name costs a hash as a known one does
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > the password of a disabled user is hashed like any other
+      - says: [Single sign-on]
+        tests:
+          - apps/scheduler/test/accounts/sso.itest.ts > a response works once, and only with the flow that asked for it
+          - apps/scheduler/test/accounts/sso.itest.ts > an ID token with another nonce is refused
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > the tokens of the identity provider reach neither the database nor the client
+      - says: [Roles by address]
+        tests:
+          - apps/scheduler/test/accounts/sso-vendors.test.ts > an address that is %s
+      - says: [Previews need]
+        tests:
+          - test/e2e/runs/embedded-platform.e2e.ts > a token that may not read gets no rows from a preview
+          - test/e2e/runs/embedded-platform.e2e.ts > the audit log has who previewed which query on which connection, without values
+      - says: [Failed logins]
+        tests:
+          - apps/scheduler/test/accounts/login-throttle.test.ts > after five failures a name waits, twice as long each time, and a minute at most; others do not
+          - apps/scheduler/test/accounts/login-throttle.test.ts > an address that tries many names waits too, up to a quarter of an hour; IPv6 counts by network
+          - apps/scheduler/test/accounts/accounts.itest.ts > too many wrong passwords are throttled with a time to wait; other users and addresses are not
+          - test/deploy/alerts.test.ts > %s has a rule test that fires it and one that keeps it quiet
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > a stored token keeps working while the logins of its user are throttled
+          - test/deploy/http-alerts.journey.ts > CeleriacLoginsFailing fires and stays quiet as its rule tests say
+      - says: [The audit log]
+        tests:
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > a change is in the audit log when it is answered, and its entry cannot be edited
+          - apps/scheduler/test/accounts/accounts.itest.ts > the audit log tells who did what, and neither it nor the log nor an error tells a secret
+          - apps/scheduler/test/accounts/accounts.itest.ts > a change whose record cannot be written is done all the same, and the log of the process tells
+          - apps/scheduler/test/housekeeping/retention.itest.ts > entries of the audit log go by their own time, over batches
+      - says: [The CLI sends]
+        tests:
+          - apps/cli/test/client/accounts.test.ts > the admin token of the data directory is sent to this machine, and to where its scheduler says it is
+      - says:
+          [
+            A process knows,
+            Its own secret settings,
+            Variables whose name,
+            The secret parts,
+            For an operator with sensitive,
+          ]
+        tests:
+          - test/e2e/canary/secrets.journey.ts > no secret shows in a route, log, metric, trace or notification
+          - apps/worker/test/masking.test.ts > an operator cannot publish the secrets among its sensitive inputs
+          - packages/operators/tests/security/test_masking_unit.py > test_a_variable_with_a_doubtful_name_is_secret_only_if_its_value_looks_so
+      - says:
+          [
+            A secret is also masked,
+            A default such as,
+            Under 8 characters,
+            Any other,
+            For the connections that,
+          ]
+        tests:
+          - packages/operators/tests/security/test_masking_unit.py > test_known_secrets_are_masked
+          - apps/worker/test/masking.test.ts > a value that holds a known secret is masked, with a warning
+      - says: [In the data directory]
+        tests:
+          - apps/cli/test/operations/data-directory.test.ts > a start closes a data directory that was open, with the database, the artifacts and that of the demo
+          - apps/cli/test/operations/data-directory.test.ts > a folder with other things in it stays as it is; what is Celeriac’s in it is closed, and the log says so
+          - apps/cli/test/operations/data-directory.test.ts > with artifacts %s the data directory (%s), the umask 0007 gives new files the mode %s
+          - packages/store/test/pglite-data-dir.itest.ts > the files of an embedded database are its owner’s alone, also those that were open and those made later
+          - packages/runtime/test/owner-only.test.ts > a folder that is closed counts as done where that is asked for
+      - says: [Top-level files]
+        tests:
+          - packages/operators/tests/security/test_confined.py > test_nothing_is_laid_over_a_folder_that_others_may_enter
+          - packages/operators/tests/security/test_confined.py > test_top_level_files_added_later_stay_hidden_until_a_restart
+    advice:
+      - These are the exact rules
 
   docs/reference/task-behavior.md:
     promises:
@@ -694,7 +750,7 @@ pages:
       - says: [Stamped headers]
         tests:
           - packages/queue/test/worker/plain/limits-and-revocation.test.ts > stamped headers revoke all tasks that carry one of the stamps
-      - says: [Python workers do not read]
+      - says: [Celery's workers do not read]
         tests:
           - packages/tasks/test/worker/joining.test.ts > a Celery worker that joins gets one whole answer, and all learn what it knows
       - says: [A revocation covers]
@@ -783,6 +839,13 @@ pages:
           - packages/queue/test/limits/concurrency-and-rate.test.ts > holds per key across workers, and across the tasks that share its name
           - packages/queue/test/limits/concurrency-and-rate.test.ts > fails a call whose key cannot be made, and a map that would bypass the limit
           - packages/queue/test/limits/limit-declarations.test.ts > are the same for the same arguments, however they are written, and hide them
+      - says: ['Lists and functions |']
+        tests:
+          - packages/queue/test/limits/tenant-limits.test.ts
+      - says: ['hold |']
+        tests:
+          - packages/queue/test/limits/tenant-limits.test.ts > holds %s
+          - packages/queue/test/limits/tenant-limits.test.ts > fails if the task has no such limit (%#)
       - says: [Store |]
         tests:
           - packages/queue/test/limits/limit-declarations.test.ts > rejects limits with only RabbitMQ and %s
@@ -836,8 +899,9 @@ pages:
         tests:
           - packages/queue/test/limits/concurrency-and-rate.test.ts > fails a call whose key cannot be made, and a map that would bypass the limit
           - packages/queue/test/limits/limit-declarations.test.ts > rejects %j
-      - says: ['With unique:', succeeds | is held]
+      - says: ['With unique,', succeeds | is held]
         tests:
+          - 'packages/queue/test/limits/backlog.test.ts > runs the call that a unique handler makes for its own key (for: %i)'
           - packages/queue/test/limits/unique-and-debounce.test.ts > runs once per key and period, and gives every duplicate the first result
       - says: ['is retried, or redelivered']
         tests:
@@ -860,10 +924,62 @@ pages:
         tests:
           - packages/queue/test/limits/memory-limit-store.test.ts
           - packages/queue/test/limits/unique-and-debounce.test.ts > is purged with its duplicates, which frees its key
+      - says:
+          [
+            A retry of a failed call keeps,
+            'debounce |',
+            'unique |',
+            concurrency with ordered,
+            For these retries,
+          ]
+        tests:
+          - packages/queue/test/limits/retried-calls.test.ts
+          - packages/queue/test/failures/merged-retries.test.ts
       - says: [If the limit store is a Redis, After a loss]
         tests:
           - packages/queue/test/limits/limit-stores.itest.ts > a copy finds its call in Redis again, or learns that it is lost, when %s was evicted
           - packages/queue/test/limits/model/limits-model.itest.ts
+      # Durable calls
+      - says: ['Replay |']
+        tests:
+          - packages/queue/test/durable/steps.test.ts > replays races and caught errors as they first went
+          - packages/queue/test/durable/kept-input.test.ts
+      - says: ['StepError |']
+        tests:
+          - 'packages/queue/test/durable/steps.test.ts > fails once with: %s'
+      - says: ['Events |']
+        tests:
+          - packages/queue/test/durable/steps.test.ts > lets the times decide a race that no worker has watched
+          - packages/queue/test/durable/retries.test.ts > takes a corrected event, %s days after the retry
+      - says: ['Child calls |']
+        tests:
+          - packages/queue/test/durable/steps.test.ts > calls tasks and canvases with one slot, and gets their errors
+      - says: ['retries |', 'Caught errors |', 'Fields of errors |']
+        tests:
+          - packages/queue/test/durable/step-outcomes.test.ts
+      - says: ['A retry of the call |']
+        tests:
+          - packages/queue/test/durable/steps.test.ts > retries only the step that ended the handler, with the same key
+          - packages/queue/test/durable/step-outcomes.test.ts > tries a step with %j in a task with %j, and again in a retry of the failure
+      - says: ['Failed children |']
+        tests:
+          - packages/queue/test/durable/retries.test.ts
+      - says: ['A full or unreachable store |']
+        tests:
+          - packages/queue/test/durable/recovery.test.ts > stays at the broker while the store refuses new journals
+      - says:
+          [
+            A worker leaves a durable call,
+            a newer version of the task,
+            the handler passes over,
+            its schema cannot read,
+            the call has waited,
+            The call uses no retry,
+            A durable call does not wait,
+            If only a function,
+          ]
+        tests:
+          - packages/queue/test/durable/changed-code.test.ts
       # History
       - says:
           [
@@ -913,6 +1029,25 @@ pages:
       - says: [purged | revoked]
         tests:
           - packages/task-history/test/recorder.itest.ts > a purge ends the calls that waited in the queue, also those that are reported after it
+      - says: [If the broker delivers one message]
+        tests:
+          - packages/store/test/task-history/executions.test.ts
+      - says: [The history holds 50 steps, A durable call that waits has]
+        tests:
+          - apps/scheduler/test/tasks/flow-failures.itest.ts > editors see the masked steps of a durable call that waits, whatever the sampling
+          - packages/store/test/task-history/call-steps.itest.ts > neither sampling nor retention deletes a durable or revoked call while it waits
+          - "packages/queue/test/history/history-outcomes.test.ts > a durable call's records follow its steps, keep its progress, and put a wait after the run"
+          - apps/cli/test/tasks/task-history-commands.test.ts > task show lists the steps of a durable call, and says what it leaves out
+      - says: [A worker stores a failure]
+        tests:
+          - packages/queue/test/failures/failure-list.test.ts > keeps a failed call unacknowledged for a while if the store is down for %i ms
+      - says: ['The list holds 10,000']
+        tests:
+          - packages/queue/test/failures/failure-stores.itest.ts
+          - packages/queue/test/failures/failure-list.test.ts > deletes old failures although no call fails any more
+      - says: [Instead of --import]
+        tests:
+          - apps/cli/test/tasks/task-failures.itest.ts
       - says: [_Call a task_]
         tests:
           - apps/scheduler/test/tasks/task-calls.itest.ts > a task is called with every digit of its numbers, and audited without its arguments
@@ -928,6 +1063,9 @@ pages:
           - packages/queue/test/failures/same-call.test.ts
           - packages/queue/test/failures/merged-retries.test.ts
           - apps/scheduler/test/tasks/flow-failures.itest.ts > retries go oldest first, are revoked by their first id, and run once if the application retries too
+      - says: ['Flows |']
+        tests:
+          - packages/queue/test/failures/flows.test.ts
       - says: [The retry of a poison]
         tests:
           - apps/scheduler/test/tasks/unreported-ends.itest.ts > a retry deletes the parked message of its call, and no other
@@ -973,6 +1111,7 @@ pages:
           - packages/queue/test/history/history-redaction.test.ts > the arguments of a task with %j stay private inside the signatures of other calls
           - apps/scheduler/test/tasks/task-calls.itest.ts > a call is shown with its attempts and relatives, never its message, and to viewers without arguments
           - packages/queue/test/history/history-redaction.test.ts > a task's history takes precedence, but the lists of redact add up
+          - packages/queue/test/lookup/private-arguments.test.ts
       - says: [With the result backend postgres://]
         tests:
           - test/e2e/canary/secrets.journey.ts > the stored result of a sensitive task is marked as hidden, and an admin can ask for it
@@ -1008,6 +1147,9 @@ pages:
         tests:
           - packages/queue/test/limits/unique-and-debounce.test.ts > answers a late call that was made %i ms from the end of a run with run %i
     advice:
+      - If a worker that also runs DAG operators
+      - The in-memory broker of celeriac standalone
+      - Calls that you purge with
       - Expired results stay in memory
       - The detailed rules
       - To monitor the outbox
