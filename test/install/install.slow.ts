@@ -1,7 +1,7 @@
 /** The installed package in the tutorials, and in unusual places and tools. install.journey.ts has the README. */
 import { testAmqpUrl, uniqueName } from '@celeriac/testkit'
 import { mkdir, readFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename, delimiter, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { openVhost } from '../soak/src/own-vhost.ts'
 import { freePort, root } from '../support/processes.ts'
@@ -47,8 +47,10 @@ async function followPage(path: string): Promise<void> {
   const page = (await readFile(join(root, path), 'utf8'))
     .replaceAll('amqp://localhost', broker.url)
     .replaceAll('http://127.0.0.1:8780', server)
-    .replaceAll('npx celeriac standalone', `$& --http-port ${port}`)
-  const env = { CELERIAC_HTTP_PORT: '0', CELERIAC_SERVER: server }
+    .replaceAll('celeriac standalone', `$& --http-port ${port}`)
+  // install.md puts the command on the PATH in this way.
+  const PATH = `${join(folder, 'node_modules', '.bin')}${delimiter}${process.env['PATH']}`
+  const env = { PATH, CELERIAC_HTTP_PORT: '0', CELERIAC_SERVER: server }
   const printed = await followTutorial(page, { projects, project: folder, env })
   expect(printed).toContain(' is ready')
   // Here the output is a pipe, as for a log file, so it must not hold a sign-in link.

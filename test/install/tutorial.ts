@@ -11,7 +11,7 @@ import { expect } from 'vitest'
 
 /** The demo and the installation have tests of their own, and `npm test` is what runs this one. */
 const coveredElsewhere = /^(npm (run demo|run pack|test)|python3 -m venv|pip install)\b/
-const service = /^npx celeriac (standalone|worker)\b/
+const service = /^celeriac (standalone|worker)\b/
 
 function* readSteps(page) {
   for (const [, language, code] of page.matchAll(/^```(\w*)\n([^]*?)^```$/gm)) {
@@ -66,7 +66,7 @@ export async function followTutorial(page, { projects, project, env }) {
       }
     }
   } finally {
-    // npx does not pass signals on, so the whole process group gets one, as with Ctrl-C.
+    // The whole process group gets the signal, as with Ctrl-C.
     for (const { child } of services) if (child.exitCode === null) process.kill(-Number(child.pid), 'SIGINT')
     await Promise.all(services.map(({ closed }) => closed))
   }
