@@ -1,4 +1,4 @@
-/** Measures the rates in docs/guide/verdicts.md. None of these tables was used to choose a threshold. */
+/** Measures the rates in docs/reference/training.md. None of these tables was used to choose a threshold. */
 import { dataSet } from '@celeriac/testkit'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'

@@ -83,7 +83,7 @@ export const manifestSchema = z.strictObject({
   effects: z.array(z.enum(effectKinds)).optional(),
   /** Left out of listings unless all algorithms are asked for. */
   hidden: z.boolean().default(false),
-  /** The algorithm's effect on a table. `docs/guide/extending.md` defines each trait. */
+  /** The algorithm's effect on a table. `docs/reference/extending.md` defines each trait. */
   traits: z.array(trait).optional(),
   /** Its icon in the console, and further words that find it there. With `hidden`, only the console leaves it out. */
   palette: z
