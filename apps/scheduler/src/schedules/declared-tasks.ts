@@ -8,12 +8,14 @@ interface Declaration {
   readonly when: string | undefined
   /** Workers of 0.5.0 do not tell. */
   readonly isSensitive: boolean | undefined
+  /** The encoded names that the task redacts, in lower case. `*` stands for a positional argument. */
+  readonly redact: readonly string[]
   /** The queues of the worker. */
   readonly queues: readonly string[]
 }
 
 const freshMs = 30_000
-const linePattern = /^(.*) \[(?:sensitive=(True|False))? ?(?:schedule=(.+))?\]$/
+const linePattern = /^(.*) \[(?:sensitive=(True|False))? ?(?:redact=(\S+?))? ?(?:schedule=(.+))?\]$/
 
 export class DeclaredTasks {
   readonly #fleet: Fleet
@@ -48,6 +50,19 @@ export class DeclaredTasks {
     return page?.items[0]?.args === '(...)'
   }
 
+  /** Tells whether these arguments hold a value that a live worker redacts. */
+  async isRedacted(name: string, args: readonly unknown[], kwargs: unknown): Promise<boolean> {
+    const names = new Set((await this.#read()).flatMap(({ task, redact }) => (task === name ? redact : [])))
+    const holds = (value: unknown): boolean =>
+      typeof value === 'object' &&
+      value !== null &&
+      Object.entries(value).some(
+        ([key, each]) =>
+          names.has(encodeURIComponent(key.toLowerCase().replaceAll(/\p{Cs}/gu, ''))) || holds(each),
+      )
+    return names.size > 0 && ((names.has('*') && args.length > 0) || holds([args, kwargs]))
+  }
+
   /** Asks again when the answers are old, or a worker has come or gone. Python workers declare neither. */
   #read(): Promise<readonly Declaration[]> {
     const { survey, control, broker } = this.#fleet.taskSite
@@ -58,16 +73,21 @@ export class DeclaredTasks {
     if (key === this.#answers.key && at - this.#answers.at < freshMs) return this.#answers.declarations
     if (workers.length === 0 || broker.state !== 'open') return Promise.resolve([])
     const destination = workers.map(({ name }) => name)
-    const asked = control.request('registered', { taskinfoitems: ['sensitive', 'schedule'] }, { destination })
+    const asked = control.request(
+      'registered',
+      { taskinfoitems: ['sensitive', 'redact', 'schedule'] },
+      { destination },
+    )
     const declarations = asked.then(
       (replies) =>
         workers.flatMap(({ name, queues }) =>
           (z.array(z.string()).safeParse(replies.get(name)).data ?? []).map((line): Declaration => {
-            const [, task = line, sensitive, when] = linePattern.exec(line) ?? []
+            const [, task = line, sensitive, redact, when] = linePattern.exec(line) ?? []
             return {
               task,
               when,
               isSensitive: sensitive === undefined ? undefined : sensitive === 'True',
+              redact: redact?.split(',') ?? [],
               queues,
             }
           }),

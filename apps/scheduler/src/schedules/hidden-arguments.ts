@@ -1,4 +1,4 @@
-/** As in the task history, viewers see no arguments. Those of a sensitive task are shown only to admins. */
+/** As in the task history, viewers see no arguments. Only admins see those that are sensitive or hold a redacted value. */
 import type { ScheduleTargetView, ScheduleView } from '@celeriac/contracts'
 import { AppError, maskedValue, mayUse, type ScheduleRecord } from '@celeriac/core'
 import { isDeepStrictEqual } from 'node:util'
@@ -20,10 +20,11 @@ export async function hideArguments(
 ): Promise<ScheduleView> {
   const { args, kwargs = {}, form: _form, ...target } = view.target
   if (!Array.isArray(args) || args.length + Object.keys(kwargs as object).length === 0) return view
+  const task = target['task'] as string
+  const isPrivate = async (): Promise<boolean> =>
+    (await declaredTasks.isSensitive(task)) || declaredTasks.isRedacted(task, args, kwargs)
   const mayRead =
-    caller !== null &&
-    (mayUse(caller, 'admin') ||
-      (mayUse(caller, 'editor') && !(await declaredTasks.isSensitive(target['task'] as string))))
+    caller !== null && (mayUse(caller, 'admin') || (mayUse(caller, 'editor') && !(await isPrivate())))
   return mayRead
     ? view
     : { ...view, target: { ...target, ...mask(args, kwargs as object) }, arguments_hidden: true }

@@ -87,6 +87,8 @@ test('editors see the schedules that tasks declare, and no arguments of a sensit
   onTestFinished(() => app.stop())
   app.task('digest', z.tuple([]), () => 1, { schedule: { ...yearly, timezone: 'Europe/Berlin' } })
   app.task('reset', z.tuple([z.string()]), () => 1, { sensitive: true })
+  app.task('pay', z.object({ card: z.string() }), () => 1, { history: { redact: ['Card', 'a b,]'] } })
+  app.task('bill', z.tuple([z.any()]), () => 1, { history: { redact: ['card'] } })
   await app.worker({ queues: ['mail'] })
   const editor = await addUser({ default: 'editor' })
   const declared = async (by = editor) => (await by('GET', 'schedules')).declared
@@ -107,6 +109,17 @@ test('editors see the schedules that tasks declare, and no arguments of a sensit
   ]
   expect((await site.call('GET', 'schedules/reset')).target).toMatchObject({ ...target, priority: 1 })
   expect(JSON.stringify([answers, await editor('DELETE', 'schedules/reset')])).not.toContain('hunter2')
+
+  for (const [call, isHidden] of [
+    [{ task: 'pay', args: ['4111'] }, true],
+    [{ task: 'pay', kwargs: { 'A b,]': '4111' } }, true],
+    [{ task: 'bill', args: [{ items: [{ CARD: '4111' }] }] }, true],
+    [{ task: 'bill', args: [{ order: '4111' }] }, false],
+  ]) {
+    const answer = await editor('PUT', 'schedules/redacted', { when: yearly, target: call })
+    expect(JSON.stringify(answer.target).includes('4111'), JSON.stringify(call)).toBe(!isHidden)
+  }
+  await editor('DELETE', 'schedules/redacted')
 
   await site.call('POST', 'teams/vault/moves', { objects: [{ kind: 'queue', name: 'mail' }] })
   expect([await declared(), await declared(member)]).toEqual([undefined, [expect.anything()]])

@@ -225,7 +225,7 @@ export const scheduleSchema = named(
       .literal(true)
       .exactOptional()
       .describe(
-        'Present when `***` stands for the arguments of its task. Editors see them, and only admins if the task is `sensitive`.',
+        'Present when `***` stands for the arguments of its task. Editors see them, and only admins if the task is `sensitive` or redacts one of them.',
       ),
     dag_name: z.string().optional().describe('Present if the target names a published DAG by its id.'),
     catch_up: scheduleSettingFields.catch_up,

@@ -3,6 +3,7 @@ import { defined, pythonRepr, type TaskValue } from '@celeriac/celery'
 import type { Declaration, JsonObject, JsonValue } from '@celeriac/core'
 import { z } from 'zod'
 import { systemName } from '@celeriac/runtime/system'
+import { HistoryPolicies, type HistoryPolicy } from '../../history/history-options.ts'
 import { describeSchedule } from '../../schedules/task-schedule.ts'
 import type { TaskOptions } from '../plain/app/registered-task.ts'
 import { flag, idsSchema, nok, ok, type Commands, type ControlledNode } from './controlled-node.ts'
@@ -70,11 +71,13 @@ function registeredTasks(
 ): JsonValue {
   const items = taskinfoitems ?? ['rate_limit', 'schedule']
   const names = (plain?.tasks.names() ?? []).filter((name) => builtins || !name.startsWith('celery.'))
+  const policies = plain && new HistoryPolicies(app?.historySettings ?? {}, plain.tasks)
   const info = (name: string): string => {
     const [rate, times] = [plain?.rates.texts.get(name), plain?.timeLimits.get(name)]
     // As in Celery, limits that remote control has set replace those of the task.
     const attributes: ReturnType<typeof attributesOf> = {
       ...attributesOf(name, plain?.tasks.find(name)?.options ?? {}),
+      redact: policies ? describeRedaction(policies.of(name)) : null,
       ...(rate !== undefined && { rate_limit: rate }),
       ...defined({ time_limit: times?.hard ?? undefined, soft_time_limit: times?.soft ?? undefined }),
     }
@@ -90,6 +93,12 @@ function registeredTasks(
   const entries = taskinfoitems?.includes('schedule') === true ? (app?.scheduleEntries ?? []) : []
   const scheduled = entries.map(({ task, text }) => `${task} [schedule=${text}]`)
   return [...extensions.flatMap(({ taskNames = [] }) => taskNames), ...names.map(info), ...scheduled].sort()
+}
+
+/** Lists the encoded names that the task redacts, and `*` if one of them can be passed by position. */
+function describeRedaction({ redact, parameterNames }: HistoryPolicy): string | null {
+  const isByPosition = parameterNames.some((name) => redact.has(name.toLowerCase()))
+  return [...[...redact].map(encodeURIComponent), ...(isByPosition ? ['*'] : [])].join() || null
 }
 
 /** What Celery's clients can ask of a task (`inspect registered rate_limit max_retries`), under Celery's names. */
