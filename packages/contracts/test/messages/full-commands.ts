@@ -117,5 +117,6 @@ export const writeCommands = (context: object) => ({
     },
   ),
   ...command('set aside', contracts.setAsideCommand, { for_ms: 60_000, reason: 'it fails' }, null),
+  ...command('renew lock', contracts.renewLockCommand, { attempt_id: 'a1', for_ms: 10_000 }, null),
   ...command('worker pause', 'read_worker_pause', { key: 'host a' }, { is_paused: true }),
 })

@@ -145,6 +145,13 @@ export const writtenInFull = {
       contracts.operatorTaskMessage({ ...attempt, itemLists: ['paths'] }, sender),
       'celeriac.local',
     ),
+    'locking task': contracts.encodeTaskMessage(
+      contracts.operatorTaskMessage(
+        { ...attempt, lock: 'warehouse', arrowPorts: [0], dueFiles: ['file:///t'], unencodedMarks: '&=' },
+        sender,
+      ),
+      'celeriac.local',
+    ),
     'dry task': contracts.encodeTaskMessage(
       contracts.operatorTaskMessage({ ...attempt, isDryRun: true }, sender),
       'celeriac.local',
@@ -165,6 +172,7 @@ export const writtenInFull = {
           type: 'Table',
           uri: 'file:///t',
           rows: 3,
+          arrow: true,
           held: { worker: runner.worker, host: 'host', zone: 'a', bytes: 9 },
         },
         1: { type: 'Files', uri: 'file:///f' },
@@ -199,6 +207,7 @@ export const writtenInFull = {
     'worker heartbeat': announce({
       ...heartbeat,
       reads_views: true,
+      reads_arrow: true,
       queries_tables: true,
       set_aside: true,
       offer: {
@@ -237,6 +246,7 @@ export const writtenInFull = {
         },
       })),
       purged: golden('task-history').purge.body.purged,
+      needs_metrics: true,
       purged_delayed: true,
       purged_at_most: 3,
     }),

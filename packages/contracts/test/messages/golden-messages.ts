@@ -104,6 +104,10 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'operator task with forms': decodeAttempt,
   'sensitive task failed': contracts.decodeTaskCallback,
   'sensitive result': (delivery) => contracts.decodeResultMessage(delivery, () => true),
+  // These came with release 0.6.0.
+  'locking task': decodeAttempt,
+  'renew lock request': contracts.decodeControlMessage,
+  'renew lock reply': ({ body }) => contracts.decodeJson(body),
 }
 
 export const decodeAll = (messages: Readonly<Record<string, GoldenMessage>>): Record<string, unknown> =>
