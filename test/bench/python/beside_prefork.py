@@ -162,11 +162,9 @@ def main():
             if medians["prefork"]
             else None
         )
-        print(
-            json.dumps(
-                {"broker": options.broker, "figure": name, **medians, "ratio": ratio}
-            )
-        )
+        line = {"bench": "python-tasks", "broker": options.broker, "figure": name}
+        rounds = {f"{subject}_rounds": seen[subject][name] for subject in COMMANDS}
+        print(json.dumps({**line, **medians, "ratio": ratio, **rounds}))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 /**
- * The headline benchmark: `npm run bench headline`. It runs six other benchmarks, prints their JSON lines, and writes one
+ * The headline benchmark: `npm run bench headline`. It runs other benchmarks, prints their JSON lines, and writes one
  * table into docs/benchmarks.md and its summary into README.md. If one of them fails, it prints the remaining rows and writes nothing.
  *
  *   --quick    tries the command with one small round of each, and writes the two pages to results/ instead

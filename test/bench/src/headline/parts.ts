@@ -49,6 +49,26 @@ const tasks: Part = {
   ],
 }
 
+const pythonTasks = (broker: 'RabbitMQ' | 'Redis'): Part => ({
+  program: 'python-tasks',
+  options: { broker: broker.toLowerCase(), calls: 10_000, trips: 500, delayed: 0, rounds: 3 },
+  quick: { calls: 400, trips: 20 },
+  readRows(lines) {
+    const compare = (workload: string, better: Row['better'], name: string): Row => ({
+      workload,
+      peer: 'Celery, prefork',
+      better,
+      ours: readRounds(lines, { figure: name }, 'celeriac_rounds'),
+      theirs: readRounds(lines, { figure: name }, 'prefork_rounds'),
+    })
+    return [
+      compare(`Python calls/s on ${broker}, two children`, 'higher', 'calls_per_s'),
+      compare(`A Python call's round trip on ${broker}, p50 in ms`, 'lower', 'round_trip_ms'),
+      compare(`Memory of the Python worker on ${broker}, MiB`, 'lower', 'memory_mib'),
+    ]
+  },
+})
+
 const predict: Part = {
   program: 'predict',
   options: { only: 'celeriac_amqp,fastapi', models: 'lr', seconds: 5, rounds: 5 },
@@ -162,4 +182,13 @@ const training: Part = {
     }),
 }
 
-export const parts: readonly Part[] = [tasks, predict, engine, chain, fiveOperators, training]
+export const parts: readonly Part[] = [
+  tasks,
+  pythonTasks('RabbitMQ'),
+  pythonTasks('Redis'),
+  predict,
+  engine,
+  chain,
+  fiveOperators,
+  training,
+]
