@@ -841,6 +841,7 @@ pages:
           - packages/queue/test/limits/limit-declarations.test.ts > are the same for the same arguments, however they are written, and hide them
       - says: ['Lists and functions |']
         tests:
+          - packages/queue/test/limits/memory-limit-store.test.ts
           - packages/queue/test/limits/tenant-limits.test.ts
       - says: ['hold |']
         tests:
