@@ -5,13 +5,10 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { apiPages } from './reference/api.mjs'
 import { cliPage } from './reference/cli.mjs'
-import { withEmbeddedFiles } from './reference/embedded-files.mjs'
 import { jsonOutputPage } from './reference/json-output.mjs'
 import { note, table } from './reference/markdown.mjs'
 
 const root = join(import.meta.dirname, '..')
-/** Guides that show whole files. */
-const guides = ['extending.md', 'tasks.md']
 
 /** @returns {Promise<Record<string, string>>} file name below docs → content */
 export async function renderReference() {
@@ -52,15 +49,7 @@ export async function renderReference() {
     'cli.md': await cliPage(cli),
     'json-output.md': api.linkSchemas('json-output.md', jsonOutputPage(cli, contracts)),
   }
-  return {
-    ...Object.fromEntries(Object.entries(reference).map(([file, page]) => [`reference/${file}`, page])),
-    ...Object.fromEntries(
-      guides.map((file) => [
-        `guide/${file}`,
-        withEmbeddedFiles(readFileSync(join(root, 'docs', 'guide', file), 'utf8'), root),
-      ]),
-    ),
-  }
+  return Object.fromEntries(Object.entries(reference).map(([file, page]) => [`reference/${file}`, page]))
 }
 
 /** Keeps the hand-written start of a reference page, and replaces everything after the marker. */
