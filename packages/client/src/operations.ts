@@ -143,6 +143,7 @@ export const operations = {
   repairRuns: ['POST /repairs', 'repair', { body: 'repairBody' }],
   backfillDag: ['POST /dags/{id}/backfill', 'backfill', { body: 'backfillBody' }],
   uploadDataset: ['POST /datasets', 'dataset', { body: 'file', query: 'uploadQuery' }],
+  previewWorkbook: ['POST /datasets/sheets', 'workbookPreview', { body: 'file' }],
   listDatasets: ['GET /datasets', 'datasetPage', { query: 'datasetPageQuery' }],
   getDatasetReaders: ['GET /datasets/{id}/readers', 'datasetReaders'],
   getDataset: ['GET /datasets/{id}', 'dataset'],

@@ -13,11 +13,12 @@ import {
   stripTableExtension,
   type ColumnChangesView,
   type DatasetView,
+  type WorkbookPreviewView,
 } from '@celeriac/contracts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import { type HttpTimes, arrivingChunks, inTime } from '@celeriac/runtime/http'
-import { Staging, readTable, type TableOptions, checkOptions, parseRename } from '@celeriac/tabular'
+import { decoders, Staging, readTable, type TableOptions, checkOptions, parseRename } from '@celeriac/tabular'
 import {
   allotDatasetId,
   claimObject,
@@ -135,6 +136,21 @@ export async function receiveDataset(
   }
 }
 
+export async function previewWorkbook(
+  request: IncomingMessage,
+  deps: ReceiveDeps,
+): Promise<WorkbookPreviewView> {
+  const { uploadStallMs: stallMs } = deps.times
+  const { stream } = await inTime(openUpload(request), stallMs)
+  const staging = new Staging(() => receiveFile(deps.artifacts, deps.newId()), deps.maxDatasetBytes)
+  try {
+    const { path } = await (await staging.spool(arrivingChunks(stream, { stallMs }))).whole()
+    return { sheets: await decoders.workbooks.run('previewSheets', path, staging.room) }
+  } finally {
+    await staging.discard()
+  }
+}
+
 function readFileName(
   request: IncomingMessage | UploadedFile,
   { fileName }: UploadedFile,
@@ -173,7 +189,13 @@ async function checkColumns(
   throw new AppError(
     'CONFLICT_DATASET_COLUMNS',
     `data set ${old.id} was not replaced: ${describeColumnChanges(changes)}. Fix the file, or leave out keep_columns (--keep-columns)`,
-    { details: { id: old.id, column_changes: changes } },
+    {
+      details: {
+        id: old.id,
+        column_changes: changes,
+        columns: columns.map(({ name, type, nulls }) => ({ name, type, nulls })),
+      },
+    },
   )
 }
 

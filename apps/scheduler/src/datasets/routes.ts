@@ -8,6 +8,7 @@ import {
   removedDatasetSchema,
   fileNameHeader,
   uploadQuerySchema,
+  workbookPreviewSchema,
 } from '@celeriac/contracts'
 import type { BodyReader } from '@celeriac/runtime/http'
 import {
@@ -20,7 +21,7 @@ import {
 } from '@celeriac/workflows'
 import { z } from 'zod'
 import { given, pageView } from '../http/page-view.ts'
-import { receiveDataset, type ReceiveDeps } from './receive-dataset.ts'
+import { previewWorkbook, receiveDataset, type ReceiveDeps } from './receive-dataset.ts'
 import { removeDataset } from './remove-dataset.ts'
 import { uploadTypes } from './upload-parts.ts'
 import { datasetParams } from '../http/path-params.ts'
@@ -86,6 +87,19 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
         },
       }
     },
+  }),
+  defineRoute('POST /api/v1/datasets/sheets', {
+    operationId: 'previewWorkbook',
+    reads: 'shared',
+    summary: 'Lists the first 200 sheets of an xlsx workbook with their first rows; stores nothing.',
+    access: 'editor',
+    ownership: 'unowned',
+    audit: 'no_change',
+    body: upload,
+    answers: { 200: { description: 'The sheets', schema: workbookPreviewSchema } },
+    errors: ['VALIDATION_DATASET_MALFORMED', 'STORE_FULL', 'VALIDATION_DECODING_LIMIT', 'LIMIT_DOCUMENTS'],
+    examples: { WorkbookPreview: { sheets: [{ name: 'Staff', is_visible: true, rows: [['age'], ['24']] }] } },
+    handle: async ({ request }, deps) => ({ status: 200, body: await previewWorkbook(request, deps) }),
   }),
   defineRoute('GET /api/v1/datasets', {
     operationId: 'listDatasets',

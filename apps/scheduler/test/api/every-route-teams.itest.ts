@@ -82,6 +82,7 @@ const open = [
   'previewDag',
   'batchPredict',
   'uploadDataset',
+  'previewWorkbook',
   'checkConnections',
 ]
 /** The good calls of these create the object that the outsiders then try to replace. */

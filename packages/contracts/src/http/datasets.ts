@@ -152,6 +152,22 @@ export const datasetPreviewQuerySchema = z.strictObject({
   rows: countSchema(0, 1_000).default(50).describe('Number of leading rows to return.'),
 })
 
+export const workbookPreviewSchema = named(
+  'WorkbookPreview',
+  z.object({
+    sheets: z.array(
+      z.object({
+        name: z.string(),
+        is_visible: z.boolean(),
+        rows: z
+          .array(z.array(z.string()))
+          .describe('The first 30 cells of the first 6 rows that are not empty.'),
+      }),
+    ),
+  }),
+)
+export type WorkbookPreviewView = z.output<typeof workbookPreviewSchema>
+
 const repeated = z.union([z.string(), z.array(z.string())]).transform((value) => [value].flat())
 
 export const uploadQuerySchema = z.strictObject({
@@ -183,7 +199,7 @@ export const uploadQuerySchema = z.strictObject({
   keep_columns: flagSchema
     .default(false)
     .describe(
-      'True: refuse a replacement that removes a column or changes its type. The error has `details.column_changes`.',
+      'True: refuse a replacement that removes a column or changes its type. The error has `details.column_changes`, and the columns of the file in `details.columns`.',
     ),
 })
 

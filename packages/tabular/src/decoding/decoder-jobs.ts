@@ -3,6 +3,7 @@ export const decoderJobs = {
   makePreview: async () => (await import('../preview/make-preview.ts')).makePreview,
   checkParquetFile: async () => (await import('../parquet/parquet-check.ts')).checkParquetFile,
   convertWorkbook: async () => (await import('../formats/convert-workbook.ts')).convertWorkbook,
+  previewSheets: async () => (await import('../preview/preview-sheets.ts')).previewSheets,
   readRows: async () => (await import('../tables/read-rows.ts')).readRows,
   planJoin: async () => (await import('../tables/plan-join.ts')).planJoin,
 } as const
