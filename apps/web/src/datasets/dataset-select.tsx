@@ -13,7 +13,7 @@ export interface DatasetSelectProps {
 /** The newest data sets, and the chosen one if it is older. */
 export function DatasetSelect({ value, onChange, fault }: DatasetSelectProps) {
   const { t } = useTranslation('data')
-  const { number } = useFormats()
+  const { number, short } = useFormats()
   const { data } = useRead(requests.listDatasets({ limit: 200 }))
   const chosen = useDataset(value).data
   const items = data?.items ?? []
@@ -24,10 +24,11 @@ export function DatasetSelect({ value, onChange, fault }: DatasetSelectProps) {
       value={value === null ? null : String(value)}
       placeholder={t('choose')}
       fault={fault}
-      choices={all.map(({ id, name, rows }) => ({
+      choices={all.map(({ id, name, rows, created_at: at }) => ({
         value: String(id),
         label: name,
-        detail: rows === null ? `#${id}` : `#${id} · ${t('rowCount', { count: rows, shown: number(rows) })}`,
+        detail:
+          rows === null ? short(at) : `${t('rowCount', { count: rows, shown: number(rows) })} · ${short(at)}`,
       }))}
       onChange={(id) => onChange(Number(id))}
     />

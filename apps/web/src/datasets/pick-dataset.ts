@@ -13,3 +13,12 @@ export const readDatasetReference = (value: unknown): string[] =>
   typeof value === 'number' || (typeof value === 'string' && value !== '' && !value.includes('${{'))
     ? [String(value)]
     : []
+
+/** Data sets that share a name are told apart by their team and time. */
+export const labelDataset = (
+  datasets: readonly DatasetView[],
+  { id, name, team, created_at: at }: DatasetView,
+): string =>
+  datasets.some((other) => other.id !== id && other.name === name)
+    ? [name, team ?? [], new Date(at).toLocaleString()].flat().join(' · ')
+    : name

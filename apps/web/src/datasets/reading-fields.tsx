@@ -53,18 +53,19 @@ export function useValueText(): (value: string) => string {
 
 export interface ReadingFieldsProps {
   readonly options: OptionTexts
+  readonly isShown: (option: OptionName) => boolean
   readonly onChange: (options: OptionTexts) => void
 }
 
-export function ReadingFields({ options, onChange }: ReadingFieldsProps) {
+export function ReadingFields({ options, isShown, onChange }: ReadingFieldsProps) {
   const { t } = useTranslation('data')
   const valueText = useValueText()
-  const [startsOpen] = useState(Object.keys(options).length > 0)
+  const [startsOpen] = useState(Object.keys(options).some((name) => name !== 'sheet'))
   return (
     <details className={styles['rename']} open={startsOpen}>
       <summary>{t('reading.options')}</summary>
       <div>
-        {(Object.keys(fields) as OptionName[]).map((name) => {
+        {(Object.keys(fields) as OptionName[]).filter(isShown).map((name) => {
           const field = fields[name]
           const label = t(`reading.option.${name}`)
           const text = options[name] ?? ''

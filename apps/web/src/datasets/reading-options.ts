@@ -27,6 +27,17 @@ export const withChoice = (
     ...choice,
   ])
 
+export const isWorkbook = (file: { readonly name: string } | null): boolean =>
+  /\.xlsx$/i.test(file?.name ?? '')
+
+const onlyForText = new Set(['encoding', 'delimiter', 'quote', 'escape', 'short_rows', 'member'])
+
+/** The server refuses an option that means nothing for the file, as when a workbook replaces a CSV file. */
+export const appliesTo = (file: { readonly name: string } | null, option: string): boolean =>
+  isWorkbook(file)
+    ? !onlyForText.has(option)
+    : option !== 'sheet' || !/\.(csv|tsv|txt)$/i.test(file?.name ?? '')
+
 export const queryOf = (texts: OptionTexts): Record<string, string[]> =>
   Object.fromEntries(
     Object.entries(texts).map(([name, text = '']) => [

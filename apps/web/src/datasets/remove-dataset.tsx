@@ -18,6 +18,7 @@ export function RemoveDataset({
   onRemoved,
 }: RemoveDatasetProps) {
   const { t } = useTranslation('data')
+  if (useWhyNotInTeam('editor', team) !== null) return null
   return (
     <ActButton
       label={t('remove.button')}
@@ -29,7 +30,6 @@ export function RemoveDataset({
         await onRemoved?.()
       }}
       changes="datasets"
-      whyNot={useWhyNotInTeam('editor', team)}
       isDangerous
       isShort={isShort}
     />

@@ -1,6 +1,6 @@
 import { fileNameHeader, type DatasetView } from '@celeriac/contracts/http'
-import { api } from '../api/client.ts'
-import { queryOf, type OptionTexts } from './reading-options.ts'
+import { api, ApiError } from '../api/client.ts'
+import { appliesTo, queryOf, type OptionTexts } from './reading-options.ts'
 
 export interface Upload {
   readonly file: File
@@ -8,8 +8,7 @@ export interface Upload {
   /** Name in the file → name that is wanted. */
   readonly rename: Readonly<Record<string, string>>
   readonly options?: OptionTexts
-  /** Of the data set whose place the file takes. */
-  readonly replaces?: number | undefined
+  readonly replaces?: DatasetView | undefined
   /** Refuses a replacement that removes a column or changes its type. */
   readonly keepsColumns?: boolean
 }
@@ -20,7 +19,36 @@ export interface UploadOptions {
   readonly signal: AbortSignal
 }
 
-export const uploadDataset = (
+/**
+ * Leaves out the renames and declared types of earlier columns that the file lacks, so that the server goes on to report
+ * how the columns changed. Only the server knows the header of most formats.
+ */
+export async function uploadDataset(upload: Upload, progress: UploadOptions): Promise<DatasetView> {
+  try {
+    return await send(upload, progress)
+  } catch (error) {
+    const said =
+      error instanceof ApiError ? [error, ...error.problems].map(({ message }) => message).join() : ''
+    const lacks = (name: string, purpose: string): boolean =>
+      said.includes(`no column "${name}" to ${purpose}`)
+    const { rename, options = {}, replaces } = upload
+    const [renames, types] = [Object.entries(rename), options['types']?.split('\n') ?? []]
+    const lost = new Set(replaces?.columns.map(({ name }) => name).filter((name) => lacks(name, 'give')))
+    const keptRenames = renames.filter(([name]) => !lacks(name, 'rename'))
+    const keptTypes = types.filter((each) => !lost.has(each.slice(0, each.lastIndexOf(':'))))
+    if (keptRenames.length === renames.length && keptTypes.length === types.length) throw error
+    return uploadDataset(
+      {
+        ...upload,
+        rename: Object.fromEntries(keptRenames),
+        options: { ...options, types: keptTypes.join('\n') },
+      },
+      progress,
+    )
+  }
+}
+
+const send = (
   { file, name, rename, options = {}, replaces, keepsColumns }: Upload,
   { onProgress, signal }: UploadOptions,
 ): Promise<DatasetView> =>
@@ -28,12 +56,12 @@ export const uploadDataset = (
     file,
     {
       name: name === '' ? undefined : name,
-      ...queryOf(options),
+      ...queryOf(Object.fromEntries(Object.entries(options).filter(([option]) => appliesTo(file, option)))),
       // As one object: names may hold a colon.
       ...(Object.keys(rename).length > 0 && { rename }),
       // The dialog shows the earlier options, so one that was cleared there must not come back.
       ...(replaces !== undefined && {
-        id: replaces,
+        id: replaces.id,
         replace: true,
         keep_columns: keepsColumns,
         options_from: 'none',

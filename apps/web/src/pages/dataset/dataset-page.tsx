@@ -5,23 +5,23 @@ import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
-import { useWhyNotInTeam } from '../../api/session.ts'
+import { useMay, useWhyNotInTeam } from '../../api/session.ts'
 import { profileOf, useDatasetPreview } from '../../datasets/dataset-preview.ts'
 import { DatasetReaders } from '../../datasets/dataset-readers.tsx'
 import { useDataset } from '../../datasets/dataset-select.tsx'
 import { LinkButton } from '../../ui/link-button.tsx'
 import { RemoveDataset } from '../../datasets/remove-dataset.tsx'
-import { Small } from '../../ui/tag.tsx'
 import { UploadDialog, type Opened } from '../../datasets/upload-dialog.tsx'
 import { createDatasetSource } from '../../table/table-source.ts'
 import { TableViewer } from '../../table/table-viewer.tsx'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
-import { Card, Facts, Page } from '../../ui/page.tsx'
+import { Card, Facts, Page, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { ColumnsTable } from './columns-table.tsx'
-import { ReadingCard } from './reading-card.tsx'
+import styles from './dataset.module.css'
+import { Doubts, ReadingCard } from './reading-card.tsx'
 
 export function DatasetPage() {
   const { dataset: id } = useParams({ from: '/datasets/$dataset' })
@@ -31,50 +31,80 @@ export function DatasetPage() {
 
 function Dataset({ dataset }: { readonly dataset: DatasetView }) {
   const { t } = useTranslation('data')
-  const { t: common } = useTranslation()
-  const { number, bytes } = useFormats()
-  const navigate = useNavigate()
-  const whyNot = useWhyNotInTeam('editor', dataset.team)
-  const readers = useRead(requests.getDatasetReaders(dataset.id))
+  const mayTrain = useMay('editor')
+  const mayReplace = useWhyNotInTeam('editor', dataset.team) === null
   const [replacing, setReplacing] = useState<Opened | null>(null)
   const preview = useDatasetPreview(dataset.id)
-  const { files = [] } = dataset
-  // The rows come first, unless the file may have been misread.
-  const hasDoubts = (dataset.reading?.doubts.length ?? 0) > 0
-  const readingCard = dataset.reading && (
-    <ReadingCard
-      reading={dataset.reading}
-      whyNot={whyNot}
-      onReadAgain={(options) => setReplacing({ file: null, replaces: dataset, options })}
-    />
-  )
+  const { files = [], reading } = dataset
   return (
     <Page
       title={dataset.name}
+      beside={
+        <span className="hint">
+          {files[0] !== undefined && `${files[0].name} · `}
+          <When at={files[0]?.created_at ?? dataset.created_at} />
+        </span>
+      }
       actions={
         <>
-          <RemoveDataset dataset={dataset} onRemoved={() => navigate({ to: '/datasets' })} />
-          <Button
-            icon={FileUp}
-            whyNot={whyNot}
-            onPress={() => setReplacing({ file: null, replaces: dataset })}
-          >
-            {t('page.replace')}
-          </Button>
-          <LinkButton to="/train" search={{ data: String(dataset.id) }} icon={GraduationCap} look="main">
-            {t('page.train')}
-          </LinkButton>
+          {mayReplace && (
+            <Button icon={FileUp} onPress={() => setReplacing({ replaces: dataset })}>
+              {t('page.replace')}
+            </Button>
+          )}
+          {mayTrain && (
+            <LinkButton to="/train" search={{ data: String(dataset.id) }} icon={GraduationCap} look="main">
+              {t('page.train')}
+            </LinkButton>
+          )}
         </>
       }
     >
+      {reading && (
+        <Doubts
+          reading={reading}
+          onReadAgain={mayReplace ? (options) => setReplacing({ replaces: dataset, options }) : null}
+        />
+      )}
+      <div className={styles['rows']}>
+        {' '}
+        <TableViewer
+          source={createDatasetSource(dataset, preview.isError ? [] : preview.data?.rows)}
+          tabKey="tab"
+          moreTabs={[
+            {
+              id: 'columns',
+              title: t('columns'),
+              content: () => (
+                <ColumnsTable
+                  dataset={dataset}
+                  statistics={preview.data?.columns.map(profileOf) ?? []}
+                  sampled={preview.data?.sampled_rows ?? 0}
+                />
+              ),
+            },
+            { id: 'files', title: t('page.files'), content: () => <Files files={files} /> },
+            { id: 'details', title: t('page.details'), content: () => <Details dataset={dataset} /> },
+          ]}
+        />
+      </div>{' '}
+      {replacing !== null && <UploadDialog opened={replacing} onClose={() => setReplacing(null)} />}
+    </Page>
+  )
+}
+
+function Details({ dataset }: { readonly dataset: DatasetView }) {
+  const { t } = useTranslation('data')
+  const { bytes } = useFormats()
+  const navigate = useNavigate()
+  const readers = useRead(requests.getDatasetReaders(dataset.id))
+  return (
+    <Stack>
       <Card>
         <Facts
           facts={[
-            ...files.slice(0, 1).map(({ name }) => [t('page.file'), name] as const),
-            [t('rows'), dataset.rows === null ? common('unknown') : number(dataset.rows)],
             [t('columns'), dataset.columns.length],
             [t('size'), `${bytes(dataset.bytes)} · ${dataset.format.toUpperCase()}`],
-            [common('column.created'), <When key="when" at={dataset.created_at} />],
             ...(dataset.written_by === undefined
               ? []
               : [
@@ -85,38 +115,16 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
                     </Link>,
                   ] as const,
                 ]),
-            [
-              t('page.number'),
-              <>
-                {dataset.id} <Small>{t('page.numberHint')}</Small>
-              </>,
-            ],
+            [t('page.number'), dataset.id],
           ]}
         />
         <Loaded from={readers}>{(loaded) => <DatasetReaders readers={loaded} />}</Loaded>
       </Card>
-      {hasDoubts && readingCard}
-      <TableViewer
-        source={createDatasetSource(dataset, preview.isError ? [] : preview.data?.rows)}
-        tabKey="tab"
-        moreTabs={[
-          {
-            id: 'columns',
-            title: t('columns'),
-            content: () => (
-              <ColumnsTable
-                dataset={dataset}
-                statistics={preview.data?.columns.map(profileOf) ?? []}
-                sampled={preview.data?.sampled_rows ?? 0}
-              />
-            ),
-          },
-          { id: 'files', title: t('page.files'), content: () => <Files files={files} /> },
-        ]}
-      />
-      {!hasDoubts && readingCard}
-      {replacing !== null && <UploadDialog opened={replacing} onClose={() => setReplacing(null)} />}
-    </Page>
+      {dataset.reading && <ReadingCard reading={dataset.reading} />}
+      <div>
+        <RemoveDataset dataset={dataset} onRemoved={() => navigate({ to: '/datasets' })} />
+      </div>
+    </Stack>
   )
 }
 

@@ -1,25 +1,12 @@
 import type { DatasetReadingView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { useValueText } from '../../datasets/reading-fields.tsx'
-import {
-  isRepeated,
-  textsOf,
-  withChoice,
-  type OptionName,
-  type OptionTexts,
-} from '../../datasets/reading-options.ts'
+import { withChoice, type OptionName, type OptionTexts } from '../../datasets/reading-options.ts'
 import { Button } from '../../ui/button.tsx'
 import { Card, Facts } from '../../ui/page.tsx'
 import styles from './dataset.module.css'
 
-export interface ReadingCardProps {
-  readonly reading: DatasetReadingView
-  /** Why this user may not upload the file again; null when they may. */
-  readonly whyNot: string | null
-  readonly onReadAgain: (options: OptionTexts) => void
-}
-
-export function ReadingCard({ reading, whyNot, onReadAgain }: ReadingCardProps) {
+export function ReadingCard({ reading }: { readonly reading: DatasetReadingView }) {
   const { t } = useTranslation('data')
   const valueText = useValueText()
   const facts: readonly (readonly [OptionName, string | null])[] = [
@@ -35,15 +22,6 @@ export function ReadingCard({ reading, whyNot, onReadAgain }: ReadingCardProps) 
     ['date_format', reading.date_format],
     ['null_tokens', reading.null_tokens.map((token) => token || t('reading.value.empty')).join(' · ')],
   ]
-  const choiceText = (choice: DatasetReadingView['options']): string =>
-    Object.entries(textsOf(choice))
-      .map(([name, text = '']) =>
-        t('reading.setting', {
-          option: t(`reading.option.${name as OptionName}`),
-          value: isRepeated(name) ? text : valueText(text),
-        }),
-      )
-      .join(' · ')
   return (
     <Card title={t('reading.title')}>
       <Facts
@@ -54,27 +32,51 @@ export function ReadingCard({ reading, whyNot, onReadAgain }: ReadingCardProps) 
             .map(([name, value]) => [t(`reading.option.${name}`), value] as const),
         ]}
       />
-      {reading.doubts.length > 0 && (
-        <ul className={styles['doubts']} aria-label={t('reading.doubts')}>
-          {reading.doubts.map(({ code, column, line, value, choices }, index) => (
-            <li key={index}>
-              <span>
-                {column !== null && <strong>{t('reading.place', { column, line })} </strong>}
-                {t(`reading.doubt.${code}`, { value: code === 'delimiter' ? valueText(value) : value })}
-              </span>
-              {choices.map((choice, at) => (
-                <Button
-                  key={at}
-                  whyNot={whyNot}
-                  onPress={() => onReadAgain(withChoice(reading.options, choice))}
-                >
-                  {choiceText(choice)}
-                </Button>
-              ))}
-            </li>
-          ))}
-        </ul>
-      )}
     </Card>
+  )
+}
+
+interface DoubtsProps {
+  readonly reading: DatasetReadingView
+  /** Null if this user may not replace the file. */
+  readonly onReadAgain: ((options: OptionTexts) => void) | null
+}
+
+/** Shows the first sign that the file was misread, and folds the others so that the rows stay in view. */
+export function Doubts({ reading, onReadAgain }: DoubtsProps) {
+  const { t } = useTranslation('data')
+  const valueText = useValueText()
+  const describeChoice = ([
+    { name, value } = { name: '', value: '' },
+  ]: DatasetReadingView['options']): string => {
+    const variant = name === 'types' ? value.slice(value.lastIndexOf(':') + 1) : value
+    const key = `reading.choice.${name}`
+    return t(key, { defaultValue: name, context: variant, value: valueText(value), line: Number(value) + 1 })
+  }
+  const [first, ...rest] = reading.doubts.map(({ code, column, line, value, choices }, index) => (
+    <p key={index} className={styles['doubt']}>
+      <span>
+        {column !== null && `${t('reading.place', { column, line })} `}
+        {t(`reading.doubt.${code}`, { value: code === 'delimiter' ? valueText(value) : value })}
+      </span>
+      {onReadAgain !== null &&
+        choices.map((choice, at) => (
+          <Button key={at} onPress={() => onReadAgain(withChoice(reading.options, choice))}>
+            {describeChoice(choice)}
+          </Button>
+        ))}
+    </p>
+  ))
+  if (first === undefined) return null
+  return (
+    <section className={styles['doubts']} aria-label={t('reading.doubts')}>
+      {first}
+      {rest.length > 0 && (
+        <details>
+          <summary>{t('reading.moreDoubts', { count: rest.length })}</summary>
+          {rest}
+        </details>
+      )}
+    </section>
   )
 }

@@ -9,7 +9,7 @@ import { useMay } from '../../api/session.ts'
 import { LinkButton } from '../../ui/link-button.tsx'
 import { RemoveDataset } from '../../datasets/remove-dataset.tsx'
 import { Small } from '../../ui/tag.tsx'
-import { droppedFile, UploadDialog, type Opened } from '../../datasets/upload-dialog.tsx'
+import { readDroppedFiles, UploadDialog, type Opened } from '../../datasets/upload-dialog.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
@@ -27,14 +27,15 @@ export function DatasetsPage() {
   const [upload, setUpload] = useState<Opened | null>(null)
   const datasets = usePages(requests.listDatasets({ team: useTeam() }))
   const { items, data, error, refetch } = datasets
-  const whyNot = mayUpload ? null : common('needsRole', { role: 'editor' })
   return (
     <Page
       title={t('title')}
       actions={
-        <Button look="main" icon={Upload} whyNot={whyNot} onPress={() => setUpload({ file: null })}>
-          {t('upload.button')}
-        </Button>
+        mayUpload && (
+          <Button look="main" icon={Upload} onPress={() => setUpload({})}>
+            {t('upload.button')}
+          </Button>
+        )
       }
     >
       <DropZone
@@ -42,7 +43,9 @@ export function DatasetsPage() {
         aria-label={t('upload.drop')}
         isDisabled={!mayUpload}
         getDropOperation={() => 'copy'}
-        onDrop={(event) => void droppedFile(event).then((file) => file !== null && setUpload({ file }))}
+        onDrop={(event) =>
+          void readDroppedFiles(event).then((files) => files.length > 0 && setUpload({ files }))
+        }
       >
         {error !== null && <Fault error={error} onRetry={() => void refetch()} />}
         {data !== undefined && (
@@ -61,7 +64,6 @@ export function DatasetsPage() {
                 ),
               },
               ...teamColumn(items),
-              { title: common('column.id'), cell: ({ id }) => id, align: 'end', width: '70px' },
               {
                 title: t('rows'),
                 cell: ({ rows }) => (rows === null ? common('unknown') : number(rows)),
@@ -70,7 +72,6 @@ export function DatasetsPage() {
               },
               { title: t('columns'), cell: ({ columns }) => columns.length, align: 'end', width: '90px' },
               { title: t('size'), cell: (dataset) => bytes(dataset.bytes), align: 'end', width: '100px' },
-              { title: t('format'), cell: ({ format }) => format.toUpperCase(), width: '90px' },
               {
                 title: common('column.created'),
                 cell: (dataset) => <When at={dataset.created_at} />,
@@ -80,9 +81,11 @@ export function DatasetsPage() {
                 title: '',
                 cell: (dataset) => (
                   <div className={styles['actions']}>
-                    <LinkButton to="/train" search={{ data: String(dataset.id) }} icon={GraduationCap}>
-                      {common('nav.train')}
-                    </LinkButton>
+                    {mayUpload && (
+                      <LinkButton to="/train" search={{ data: String(dataset.id) }} icon={GraduationCap}>
+                        {common('nav.train')}
+                      </LinkButton>
+                    )}
                     <RemoveDataset dataset={dataset} isShort />
                   </div>
                 ),
