@@ -107,19 +107,31 @@ export function chosenFeatures(
   return picked.filter((name) => name !== label && !(holdOut?.by === 'group_col' && name === holdOut.column))
 }
 
+/** Linear regression is the only trainer that cannot predict a label. */
+export function canRival(
+  algorithm: string,
+  { target, positive, params }: TrainingChoice,
+  columns: readonly Column[],
+): boolean {
+  const type = columns.find(({ name }) => name === target)?.type
+  const isLabel =
+    type === 'string' || type === 'boolean' || (positive !== undefined && params['task'] !== 'regression')
+  return !isLabel || algorithm !== 'algo_local_model_linear'
+}
+
 export const listRivals = (
   { algorithm, rivals = [] }: TrainingChoice,
   manifest: AlgorithmManifest,
 ): readonly string[] => (canBeCompared(manifest) ? rivals.filter((name) => name !== algorithm) : [])
 
 /** In a comparison, the task and the positive label apply to all algorithms, and other parameters only to the first. */
-function describeTrainer(choice: TrainingChoice, manifest: AlgorithmManifest) {
+function describeTrainer(choice: TrainingChoice, manifest: AlgorithmManifest, columns: readonly Column[]) {
   const { algorithm, positive } = choice
   const typed = paramValues(manifest, choice.params)
   const hasOutcome =
     positive !== undefined && 'pre_value' in manifest.params.properties && typed['task'] !== 'regression'
   const params: typeof typed = { ...typed, ...(hasOutcome && { pre_value: positive }) }
-  const rivals = listRivals(choice, manifest)
+  const rivals = listRivals(choice, manifest).filter((name) => canRival(name, choice, columns))
   if (rivals.length === 0) return { algorithm, params }
   const isShared = ([name]: [string, unknown]): boolean =>
     ['task', 'pre_value', 'rare_positive'].includes(name)
@@ -157,7 +169,7 @@ export function trainBody(
     ...(threshold !== '' && { threshold: Number(threshold) }),
   }
   return {
-    ...describeTrainer(choice, manifest),
+    ...describeTrainer(choice, manifest, dataset.columns),
     edition: latestEdition,
     dataset: dataset.id,
     ...(target !== null && { target }),

@@ -2,7 +2,7 @@ import type { DatasetView } from '@celeriac/contracts/http'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { expect, it } from 'vitest'
 import { findRoundedParams } from '../../src/training/params.ts'
-import { chooseAlgorithm, trainBody, type TrainingChoice } from '../../src/training/training.ts'
+import { canRival, chooseAlgorithm, trainBody, type TrainingChoice } from '../../src/training/training.ts'
 
 const column = (name: string, type: DatasetView['columns'][number]['type'], nulls = 0) => ({
   name,
@@ -143,4 +143,10 @@ it('sends the outcome to all compared algorithms, and typed parameters only to t
   const { algorithm, params } = trainBody(several, dataset, trainer)
   expect(algorithm).toEqual(['trees', 'knn'])
   expect(params).toEqual({ task: 'auto', pre_value: 'true', params: { trees: { depth: 5 } } })
+})
+
+it('offers linear regression as a rival only for a number that is not one of two outcomes', () => {
+  const offers = (part: Partial<TrainingChoice>) =>
+    canRival('algo_local_model_linear', { ...choice, ...part }, dataset.columns)
+  expect([{}, { target: 'age', positive: '1' }, { target: 'age' }].map(offers)).toEqual([false, false, true])
 })

@@ -4,6 +4,7 @@ import { isOnSpark } from '../../api/algorithm-names.ts'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
 import { ParamsFields } from '../../training/params-fields.tsx'
 import {
+  canRival,
   chooseAlgorithm,
   chosenFeatures,
   isSupervised,
@@ -49,6 +50,7 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
           <div>
             {trainers
               .filter((each) => canBeCompared(each) && each.algo_name !== choice.algorithm)
+              .filter((each) => canRival(each.algo_name, choice, dataset.columns))
               .map((each) => (
                 <Checkbox
                   key={each.algo_name}
