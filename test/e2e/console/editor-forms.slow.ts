@@ -97,6 +97,33 @@ test('unreadable input is an error, 1.0 stays a float, and each click adds one w
   await page.getByRole('button', { name: 'Run draft' }).click()
   await page.getByRole('alert').getByText('Trees: 1e999 is too large').waitFor()
   expect(await trees.inputValue()).toBe('1e999')
+
+  // It survives a new id and another language, and a reload asks first.
+  await page.getByRole('tab', { name: 'Settings' }).click()
+  const id = page.getByRole('textbox', { name: 'Id', exact: true })
+  const oldId = await id.inputValue()
+  await id.fill('renamed')
+  await id.press('Enter')
+  await page.getByRole('tab', { name: 'Parameters' }).click()
+  expect(await trees.inputValue()).toBe('1e999')
+  await page.getByRole('tab', { name: 'Settings' }).click()
+  await id.fill(oldId)
+  await id.press('Enter')
+  await operatorNamed(page, 'SQL').click()
+  const chooseLanguage = async (settings: string, language: string) => {
+    await page.getByRole('button', { name: settings, exact: true }).click()
+    await dialog.getByRole('button', { name: /Language|语言/ }).click()
+    await page.getByRole('option', { name: language }).click()
+    await dialog.getByRole('button', { name: language === 'English' ? 'Close' : '关闭' }).click()
+  }
+  await chooseLanguage('Preferences', '中文')
+  await page.locator(`.react-flow__node[data-id="${oldId}"]`).click()
+  await page.getByText('1e999').first().waitFor()
+  await chooseLanguage('偏好设置', 'English')
+  expect(await trees.inputValue()).toBe('1e999')
+  expect(await page.evaluate(() => dispatchEvent(new Event('beforeunload', { cancelable: true })))).toBe(
+    false,
+  )
   await trees.fill('15')
   await page.getByRole('combobox', { name: 'Features per split' }).fill('1.0')
 

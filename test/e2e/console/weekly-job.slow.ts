@@ -1,7 +1,9 @@
 /** An analyst's job, from two files to a model that is trained every week, without SQL. */
+import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../../support/api-client.ts'
+import { registerDag } from '../../support/editor.ts'
 import { startBrowser } from '../../support/browser.ts'
 import { edgesOf, newestOf } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
@@ -77,17 +79,15 @@ class Analyst {
     await this.press(`Actions for ${column}`)
     await this.click(this.page.getByRole('menuitem', { name }))
   }
-  async upload(name: string, text: string) {
-    const dialog = this.page.getByRole('dialog')
-    await this.open('Data sets')
-    await this.press('Upload')
-    // The button, the file and Open.
-    this.clicks += 3
-    await dialog
-      .locator('input[type=file]')
-      .setInputFiles({ name: `${name}.csv`, mimeType: 'text/csv', buffer: Buffer.from(text) })
-    await this.press('Upload', dialog)
-    await this.page.getByRole('heading', { name, level: 1 }).waitFor()
+  async chooseFiles(texts: Record<string, string | Buffer>) {
+    const chosen = Object.entries(texts).map(([name, text]) => ({
+      name,
+      mimeType: '',
+      buffer: Buffer.from(text),
+    }))
+    // The button, each file and Open.
+    this.clicks += chosen.length + 2
+    await this.page.getByRole('dialog').locator('input[type=file]').setInputFiles(chosen)
   }
 }
 
@@ -101,20 +101,26 @@ test('two files become a weekly model in at most 80 clicks', async () => {
   const table = page.getByRole('region', { name: 'Out: table' })
   const leadsWith = (hasText: RegExp) => table.getByRole('columnheader').first().filter({ hasText }).waitFor()
 
-  for (const [name, text] of Object.entries(files)) await analyst.upload(name, text)
+  await analyst.open('Data sets')
+  await analyst.press('Upload')
+  await analyst.chooseFiles({ 'flights.csv': files.flights, 'planes.csv': files.planes })
+  await analyst.press('Upload', dialog)
+  await dialog.getByText(/^planes.csv/).waitFor()
+  await analyst.press('Upload', dialog)
+  await page.getByRole('heading', { name: 'planes', level: 1 }).waitFor()
   await analyst.open('DAGs')
   await analyst.press('New DAG')
   for (const name of ['flights', 'planes']) {
     await analyst.add('Read file')
     await analyst.choose('Data set', name)
   }
+  expect(await analyst.field('Path').count(), 'a data set needs no path').toBe(0)
   await analyst.add('Join')
   await page.getByRole('button', { name: /^Join, right.*planes/ }).waitFor()
-  await analyst.press(/^Add to Key/)
-  const prompt = page.getByRole('group', { name: /^Row Key/ }).getByText('Choose a column.')
+  const prompt = page.getByRole('group', { name: /^Key/ }).getByText('Choose a column.')
   expect(await prompt.getAttribute('data-tone')).toBe('idle')
   await page.getByRole('button', { name: '1 to fill in', exact: true }).waitFor()
-  await analyst.type('Left column', 'tail')
+  await analyst.press('Join on tail')
   await analyst.press('Preview')
 
   await analyst.useHeading('maker', 'Trim text')
@@ -190,4 +196,75 @@ test('two files become a weekly model in at most 80 clicks', async () => {
   await leadsWith(/route_2.*changed/)
   await page.getByRole('button', { name: /^Undo/ }).click()
   await page.getByText('published as v1').waitFor()
+})
+
+test('a sheet is seen before it is stored, and renamed columns keep their old names', async () => {
+  const { api } = scene.platform
+  const console = await openConsole(scene)
+  const page = await console.goto('/datasets')
+  const analyst = new Analyst(page)
+  const dialog = page.getByRole('dialog')
+  const workbook = readFileSync(
+    new URL('../../../packages/tabular/test/formats/files/report.xlsx', import.meta.url),
+  )
+  await analyst.press('Upload')
+  await analyst.chooseFiles({ 'report.xlsx': workbook })
+  await dialog.getByRole('cell', { name: '00501' }).waitFor()
+  expect(await dialog.getByRole('tab').allInnerTexts()).toEqual(['Sales', '备注'])
+  await dialog.getByRole('tab', { name: '备注' }).click()
+  await dialog.getByRole('cell', { name: '好' }).waitFor()
+  await dialog.getByText('How to read the file').click()
+  expect(await dialog.getByText('Delimiter').count()).toBe(0)
+  expect(await console.findings()).toEqual([])
+  expect(JSON.stringify(await api.json('GET', '/api/v1/datasets'))).not.toContain('report')
+  await analyst.press('Upload', dialog)
+  await page.getByRole('columnheader', { name: 'note' }).waitFor()
+
+  const replace = async (file: Record<string, string | Buffer>, question?: string) => {
+    await analyst.press('New file')
+    await analyst.chooseFiles(file)
+    await analyst.press('Upload', dialog)
+    if (question !== undefined) {
+      await dialog.getByText(question).waitFor()
+      await analyst.press(/^Yes, keep the old name/)
+    }
+    await dialog.waitFor({ state: 'detached' })
+    const { columns, rename } = await api.json('GET', '/api/v1/datasets/report')
+    return [columns.map(({ name }) => name).join(), rename]
+  }
+  // A type that was declared for the old name must not keep the question from being asked.
+  await api.json('POST', '/api/v1/datasets?id=report&replace=true&types=note:string', 'note\n1\n', 'text/csv')
+  await page.reload()
+  expect(await replace({ 'a.csv': 'remark\nx\n' }, 'Is “remark” the old “note”?')).toEqual([
+    'note',
+    { remark: 'note' },
+  ])
+  expect(await replace({ 'b.csv': 'remark,pay\ny,1\n' })).toEqual(['note,pay', { remark: 'note' }])
+  expect(await replace({ 'c.jsonl': '{"salary":2,"text":"z"}\n' }, 'Is “salary” the old “pay”?')).toEqual([
+    'pay,note',
+    { salary: 'pay', text: 'note' },
+  ])
+  await console.close()
+})
+
+test('advice inserts the operator that it names, as one step', async () => {
+  const { api } = scene.platform
+  await api.json('POST', '/api/v1/datasets?id=90&name=staff', 'team,left\na,Yes\na,No\n', 'text/csv')
+  const source = `dag:
+  operator_rels: { read: [{ target: rate }] }
+  operator_details:
+    read: { algo_name: read_file, params: { dataset: 90 } }
+    rate: { algo_name: group_by, params: { keys: [team], aggregates: { left: [mean] } } }
+`
+  await registerDag(api, 'rates', source)
+  const console = await openConsole(scene)
+  const page = await console.goto('/dags/rates?operator=rate')
+  const form = page.getByRole('complementary', { name: 'Form' })
+  await form.getByText(/"left" is text.*“Change types”/).waitFor()
+  await form.getByRole('button', { name: 'Insert “Change types”' }).click()
+  await page.getByRole('region', { name: 'Operator Change types' }).waitFor()
+  expect(await form.getByRole('combobox', { name: /: Type$/ }).inputValue()).toBe('"bool"')
+  await page.getByRole('button', { name: /^Undo/ }).click()
+  await page.getByText('published as v1').waitFor()
+  await console.close()
 })

@@ -4,6 +4,7 @@ import { useId } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
+import { labelDataset } from '../datasets/pick-dataset.ts'
 import { isList, isObject, objectIn } from '../document/json.ts'
 import { Button, IconButton } from '../ui/button.tsx'
 import { FieldFrame } from './field-frame.tsx'
@@ -134,7 +135,7 @@ function Source({ isTimed, number, source, onChange, onRemove }: SourceProps) {
           )}
           {datasets.map((dataset) => (
             <option key={dataset.id} value={dataset.id}>
-              {`${dataset.name ?? dataset.id} (${dataset.id})`}
+              {labelDataset(datasets, dataset)}
             </option>
           ))}
         </select>

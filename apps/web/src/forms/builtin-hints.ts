@@ -28,6 +28,11 @@ const hints: readonly (readonly [RegExp, JsonObject])[] = [
   [/^flag_rows\.op$/, { 'x-choices': 'op' }],
   [/^flag_rows\.value$/, { 'x-cell-of': true }],
   [/^trim_text\.case$/, { 'x-choices': 'case' }],
+  [/^filter\.expression$/, { 'x-last': true }],
+  [
+    /^read_file\.(?:uri|path|connection|format|refresh|upload|max_pages|http_timeout)$/,
+    { 'x-for-path': true },
+  ],
   [/^filter\.match$/, { 'x-choices': 'match' }],
   [/^(?:load|monitor)_model\.model$/, { 'x-model': 'version' }],
   [/^read_predictions\.model$/, { 'x-model': 'name' }],

@@ -4,7 +4,7 @@ import { useContext, useId, useState, type FocusEvent, type ReactNode } from 're
 import { useTranslation } from 'react-i18next'
 import { EditorContext } from '../canvas/editor-state.ts'
 import { IconButton } from '../ui/button.tsx'
-import { DraftScope } from './drafts.tsx'
+import { DraftScope, LabelContext } from './drafts.tsx'
 import styles from './forms.module.css'
 import { shapeOf } from './value-shape.ts'
 
@@ -45,6 +45,8 @@ export function faultsOutsideRows(
 
 export interface FieldFrameProps {
   readonly label: string
+  /** The key of unreadable input, which must be the same in every language. */
+  readonly name?: string
   readonly description?: string | undefined
   readonly isRequired?: boolean
   /** Stands in the document: can be taken out, so that the default counts. */
@@ -112,13 +114,15 @@ export function FieldFrame(props: FieldFrameProps) {
           <IconButton icon={RotateCcw} label={t('form.reset', { name: label })} onPress={onReset} />
         )}
       </div>
-      <DraftScope name={label}>
-        {children({
-          id,
-          'aria-labelledby': `${id}-label`,
-          'aria-describedby': `${id}-more`,
-          'aria-invalid': isInvalid || undefined,
-        })}
+      <DraftScope name={props.name ?? label}>
+        <LabelContext value={label}>
+          {children({
+            id,
+            'aria-labelledby': `${id}-label`,
+            'aria-describedby': `${id}-more`,
+            'aria-invalid': isInvalid || undefined,
+          })}
+        </LabelContext>
       </DraftScope>
       <div id={`${id}-more`}>
         <span className="unseen">{description}</span>

@@ -43,6 +43,7 @@ export function ForEachFields({
   const { t } = useTranslation('editor')
   if (flow === 'approval' && !('for_each' in details)) return null
   const frame = (key: 'for_each' | 'max_active') => ({
+    name: key,
     label: t(`settings.${key}`),
     description: t(`settings.${key}More`),
     faults: faults.get(key),

@@ -21,7 +21,7 @@ import { TypedInput } from './typed-input.tsx'
 import { ValueInput } from './value-input.tsx'
 import type { ValueInputProps } from './value-props.ts'
 import { canShow, classifyDefault, titleIn } from './value-shape.ts'
-import { pickDataset } from '../datasets/pick-dataset.ts'
+import { labelDataset, pickDataset } from '../datasets/pick-dataset.ts'
 
 export interface ParamFieldProps {
   readonly name: string
@@ -66,7 +66,7 @@ export function ParamField(props: ParamFieldProps) {
   }
   return (
     <FieldFrame
-      label={label}
+      {...{ name, label }}
       description={spec.description === '' ? name : `${name}: ${spec.description}`}
       isRequired={isRequired}
       onReset={value === undefined ? undefined : () => onChange(undefined)}
@@ -137,9 +137,9 @@ function Control({
   if (kind === 'trainerParams') return <TrainerParams {...input} onChangeOther={onChangeOther} />
   if (kind === 'dataset') {
     const chosen = pickDataset(datasets, value)
-    const choices = datasets.map(({ id, name }) => ({
-      value: id === chosen?.id ? (value ?? id) : id,
-      label: datasets.some((other) => other.id !== id && other.name === name) ? `${name} (${id})` : name,
+    const choices = datasets.map((each) => ({
+      value: each === chosen ? (value ?? each.id) : each.id,
+      label: labelDataset(datasets, each),
     }))
     return <ChoiceSelect {...{ names, value, choices, onChange }} standard={spec['default']} />
   }

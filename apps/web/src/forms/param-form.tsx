@@ -28,8 +28,12 @@ export interface ParamFormProps {
 export function ParamForm({ manifest: given, params, datasets, faults, onChange }: ParamFormProps) {
   const { t } = useTranslation('editor')
   const manifest = useMemo(() => withHints(given), [given])
-  const [groups] = useState(() => groupParams(manifest, params))
+  const [all] = useState(() => groupParams(manifest, params))
   const specs = manifest.params.properties
+  const hasDataset = (params['dataset'] ?? params['data_id']) != null
+  const applies = (name: string): boolean =>
+    !hasDataset || specs[name]?.['x-for-path'] !== true || name in params
+  const groups = { first: all.first.filter(applies), rest: all.rest.filter(applies) }
   // The two key lists of a join share one field, unless one of them is no plain list.
   const partners = new Map(
     Object.entries(specs).flatMap(([name, spec]) => {

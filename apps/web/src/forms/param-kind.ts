@@ -54,5 +54,10 @@ export function groupParams(manifest: AlgorithmManifest, given: JsonObject): Par
     .filter((name) => !required.includes(name) && !changed.includes(name))
   const first = [...required, ...changed, ...early]
   const rest = names.filter((name) => !first.includes(name))
-  return rest.length <= notWorthFolding ? { first: [...first, ...rest], rest: [] } : { first, rest }
+  const isLast = (name: string): number => Number(manifest.params.properties[name]?.['x-last'] === true)
+  const isFolded = rest.length > notWorthFolding
+  return {
+    first: (isFolded ? first : [...first, ...rest]).toSorted((a, b) => isLast(a) - isLast(b)),
+    rest: isFolded ? rest : [],
+  }
 }

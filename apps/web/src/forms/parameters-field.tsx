@@ -84,6 +84,7 @@ export function ParametersField({ value, faults, onChange }: DagFieldProps) {
   const schema = { type: 'object', additionalProperties: { type: 'object' } }
   return (
     <FieldFrame
+      name="parameters"
       label={label}
       description={t('parameters.more')}
       faults={faultsOutsideRows(faults, schema, value)}

@@ -34,6 +34,7 @@ export function SchedulingFields({
 }: SchedulingFieldsProps) {
   const { t } = useTranslation('editor')
   const frame = (key: Key) => ({
+    name: key,
     label: t(`settings.${key}`),
     description: t(`settings.${key}More`),
     faults: faults?.get(key),

@@ -55,13 +55,18 @@ function Section({ section, fields, value, faults = [], onChange }: SectionProps
       <p className={styles['note']}>{t(`${section}.more`)}</p>
       <FaultLines faults={others} />
       {!isMapping && (
-        <FieldFrame label={title}>
+        <FieldFrame name={section} label={title}>
           {(names) => renderValue({ schema: { type: 'object' }, label: title, names, value, onChange })}
         </FieldFrame>
       )}
       {isMapping &&
         fields.map(({ key, label, description, schema }) => (
-          <FieldFrame key={key} {...{ label, description }} faults={faultsBelow(faults, key)}>
+          <FieldFrame
+            key={key}
+            name={`${section} ${key}`}
+            {...{ label, description }}
+            faults={faultsBelow(faults, key)}
+          >
             {(names) => {
               const own = {
                 label,
@@ -143,7 +148,7 @@ export function ConfField({ value, faults, onChange }: DagFieldProps) {
   const label = t('conf.title')
   const schema = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean'] } }
   return (
-    <FieldFrame label={label} description={t('conf.more')} faults={faults}>
+    <FieldFrame name="conf" label={label} description={t('conf.more')} faults={faults}>
       {(names) => <ValueInput {...{ label, names, schema, value, onChange }} />}
     </FieldFrame>
   )

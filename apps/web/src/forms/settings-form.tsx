@@ -45,6 +45,7 @@ function SettingsFields(props: SettingsFormProps) {
       <ForEachFields {...props} />
       {(canRetry || retries !== undefined) && (
         <FieldFrame
+          name="retries"
           label={t('settings.retries')}
           description={t('settings.retriesMore')}
           faults={faults.get('retries')}

@@ -11,6 +11,7 @@ export function TaskForm({ operator: { details }, faults, onChange }: SettingsFo
   const { t } = useTranslation(['editor', 'forms'])
   const nameField = (name: 'task' | 'queue', placeholder: string) => (
     <FieldFrame
+      name={name}
       label={t(`task.${name}`)}
       description={t(`task.${name}More`)}
       isRequired={name === 'task'}

@@ -35,7 +35,8 @@ interface Typed<Value> {
 export function TypedInput<Value>(props: TypedInputProps<Value>) {
   const { value, show, read, onChange, fault, suggestions: usual, isMultiline = false, ...rest } = props
   const { t } = useTranslation('forms')
-  const [draft, setDraft] = useDraft<Typed<Value>>(rest['aria-label'] ?? 'text')
+  // Ids end in the input's position within its field. Their start differs each time that the form opens.
+  const [draft, setDraft] = useDraft<Typed<Value>>(`text${/-.*/.exec(rest.id ?? '')?.[0] ?? ''}`)
   const textOf = (given: Value | undefined): string => (given === undefined ? '' : show(given))
   const interpret = ({ text, start }: Typed<Value>): { meant: Value | undefined; message?: string } => {
     const meant = read(text)

@@ -6,6 +6,7 @@ import { withSuggestion } from '../canvas/problems/problem-places.ts'
 import type { Operator } from '../document/document.ts'
 import { flowPath } from '../document/flow-operators.ts'
 import { problemText } from '../text/server-text.ts'
+import { useAdviceFix } from './advice-fix.tsx'
 import type { FieldFault } from './field-frame.tsx'
 import { describeAtField, findPrompt } from './problem-words.ts'
 
@@ -34,6 +35,7 @@ function placeIn({ flow }: Operator, problem: ProblemView): readonly string[] {
 export function useFaults(operator: Operator | null): FaultsByField {
   const { t } = useTranslation('editor')
   const editor = useEditor()
+  const findFix = useAdviceFix()
   const problems = useEditorState((state) => state.problems)
   return useMemo(() => {
     const faults = new Map<string, FieldFault[]>()
@@ -54,11 +56,11 @@ export function useFaults(operator: Operator | null): FaultsByField {
         isWarning: problem.severity === 'warning',
         fix:
           fixed === null
-            ? null
+            ? operator && findFix(operator.id, problem.message)
             : { label: t('problems.fix', { value: problem.suggestion }), act: () => editor.type(fixed) },
       }
       faults.set(field, [...(faults.get(field) ?? []), fault])
     }
     return faults
-  }, [editor, problems, operator, t])
+  }, [editor, problems, operator, findFix, t])
 }

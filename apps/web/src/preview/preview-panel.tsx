@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useWhyNot } from '../api/session.ts'
 import { useEditor, useEditorState } from '../canvas/editor-state.ts'
+import { toPaletteWords } from '../text/palette-words.ts'
 import { Button, IconButton } from '../ui/button.tsx'
 import { PortTables } from './port-tables.tsx'
 import { previewStoreOf, usePreviewState, type OperatorPreview } from './preview-state.ts'
@@ -47,7 +48,7 @@ function Outcome({ view: { state, reason } }: { readonly view: OperatorPreview['
   return (
     <p className={styles['outcome']} data-tone={state === 'failed' ? 'bad' : 'idle'}>
       <strong>{t(state === 'failed' ? 'failed' : 'notPreviewed')}</strong>{' '}
-      {state === 'failed' ? reason.message : skippedText(reason)}
+      {state === 'failed' ? toPaletteWords(reason.message) : skippedText(reason)}
     </p>
   )
 }

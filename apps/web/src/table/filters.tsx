@@ -7,6 +7,7 @@ import { Select, TextField } from '../ui/fields.tsx'
 import { cellKindOf, testsByKind, type Condition } from './cells.ts'
 import type { TableColumn } from './table-source.ts'
 import type { TableRows } from './use-table-rows.ts'
+import { useTypeName } from './type-names.ts'
 import styles from './viewer.module.css'
 
 interface FilterProps {
@@ -40,6 +41,7 @@ const inputTypes = { number: 'number', time: 'date', text: 'text' } as const
 
 function FilterForm({ columns, onAdd }: FilterProps) {
   const { t } = useTranslation('table')
+  const typeName = useTypeName()
   const [draft, setDraft] = useState<{ column: string; op?: Condition['op']; value?: string }>({
     column: columns[0]?.name ?? '',
   })
@@ -62,7 +64,7 @@ function FilterForm({ columns, onAdd }: FilterProps) {
       <Select
         label={t('filter.column')}
         value={column}
-        choices={columns.map(({ name, type }) => ({ value: name, label: name, detail: type }))}
+        choices={columns.map(({ name, type }) => ({ value: name, label: name, detail: typeName(type) }))}
         onChange={(next) => setDraft({ column: next })}
       />
       <Select<Condition['op']>

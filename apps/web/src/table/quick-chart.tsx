@@ -10,6 +10,7 @@ import { Loaded } from '../ui/loaded.tsx'
 import { cellKindOf } from './cells.ts'
 import { buildChartOption } from './quick-chart-option.ts'
 import type { TableSource } from './table-source.ts'
+import { useTypeName } from './type-names.ts'
 import styles from './viewer.module.css'
 
 interface Axes {
@@ -29,6 +30,7 @@ interface QuickChartProps {
 /** One or two columns of all rows that pass the filters. The server chooses the kind of chart by their types. */
 export function QuickChart({ source, filter, axes: { x, y }, onChange, height }: QuickChartProps) {
   const { t } = useTranslation('table')
+  const typeName = useTypeName()
   const query = { x, ...(y !== '' && { y }), ...(filter !== undefined && { filter }) }
   const chart = useQuery({
     queryKey: ['chart', source.key, query],
@@ -36,8 +38,13 @@ export function QuickChart({ source, filter, axes: { x, y }, onChange, height }:
     staleTime: Infinity,
     retry: false,
   })
-  const choices = source.columns.map(({ name, type }) => ({ value: name, label: name, detail: type }))
-  const numeric = choices.filter(({ detail }) => ['number', 'boolean'].includes(cellKindOf(detail)))
+  const choices = source.columns.map(({ name, type }) => ({
+    value: name,
+    label: name,
+    detail: typeName(type),
+    type,
+  }))
+  const numeric = choices.filter(({ type }) => ['number', 'boolean'].includes(cellKindOf(type)))
   return (
     <>
       <div className={styles['axes']}>

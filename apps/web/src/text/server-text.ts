@@ -4,6 +4,7 @@
  */
 import type { ProblemView } from '@celeriac/contracts/http'
 import i18next from 'i18next'
+import { toPaletteWords } from './palette-words.ts'
 
 interface Said {
   readonly code: string
@@ -15,7 +16,7 @@ function translated(
   { code, message: said }: Said,
   values: Readonly<Record<string, string | number | undefined>> = {},
 ): string {
-  const message = withoutCodeName(said)
+  const message = toPaletteWords(withoutCodeName(said))
   const sentence: unknown = i18next.isInitialized
     ? i18next.getResource(i18next.language, 'server', `${group}.${code}`)
     : undefined

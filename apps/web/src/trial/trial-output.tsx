@@ -6,6 +6,7 @@ import { LastOutputs } from '../canvas/panels/last-outputs.tsx'
 import { show } from '../canvas/commands/navigate.ts'
 import { useTitles } from '../canvas/titles.ts'
 import type { Operator } from '../document/document.ts'
+import { AdviceFix } from '../forms/advice-fix.tsx'
 import { OperatorStatus } from '../graph/operator-status.tsx'
 import { RowAccount } from '../report/row-account.tsx'
 import { Failure } from '../run/failure.tsx'
@@ -43,6 +44,9 @@ export function TrialOutput({ dag, operator }: TrialOutputProps) {
     <>
       <Origin result={result} />
       {task.error !== null && <Failure error={task.error} />}
+      {task.error !== null && result.change === null && (
+        <AdviceFix id={operator.id} message={task.error.message} />
+      )}
       {task.warnings?.map((warning) => (
         <Fragment key={warning.message}>
           <Note tone="warn">{warningText(warning, titles.operator)}</Note>

@@ -1,6 +1,9 @@
 import type { JsonValue } from '@celeriac/core'
 import { useContext } from 'react'
+import { flushSync } from 'react-dom'
+import { useTranslation } from 'react-i18next'
 import { listIn } from '../../document/json.ts'
+import { Button } from '../../ui/button.tsx'
 import { faultsBelow } from '../field-frame.tsx'
 import { FormScopeContext } from '../form-scope.ts'
 import { showValue } from '../param-kind.ts'
@@ -15,6 +18,8 @@ interface KeyPairsProps extends Pick<ValueInputProps, 'label' | 'names' | 'fault
   readonly onChange: (left: JsonValue | undefined, right: JsonValue | undefined) => void
 }
 
+const mostProposed = 3
+
 const isNames = (value: JsonValue | undefined): boolean =>
   value == null || (Array.isArray(value) && value.every((name) => typeof name === 'string'))
 
@@ -23,6 +28,7 @@ export const canPair = (left: JsonValue | undefined, right: JsonValue | undefine
 
 /** The keys of a join, side by side. The right names are written only while one of them differs from its left name. */
 export function KeyPairs({ label, names, faults, left, right, onChange }: KeyPairsProps) {
+  const { t } = useTranslation('forms')
   const heading = useHeading()
   const { inputs } = useContext(FormScopeContext)
   const headings = [heading('leftColumn'), heading('rightColumn')]
@@ -38,37 +44,51 @@ export function KeyPairs({ label, names, faults, left, right, onChange }: KeyPai
         ? undefined
         : next.map(([name = '', other]) => other || name),
     )
+  const accept = (name: string): void => {
+    // The button disappears, so the focus moves to the row that replaces it.
+    flushSync(() => write([[name, '']]))
+    document.getElementById(`${names.id}-0-0`)?.focus()
+  }
+  const onRight = new Set(inputs[1]?.columns?.map(({ name }) => name))
+  const shared = pairs.length > 0 ? [] : (inputs[0]?.columns ?? []).filter(({ name }) => onRight.has(name))
   return (
-    <Rows
-      {...{ label, headings }}
-      id={names.id}
-      count={pairs.length}
-      onAdd={() => write([...pairs, ['', '']])}
-    >
-      {pairs.map((pair, at) => (
-        <Row
-          key={at}
-          label={`${label} ${at + 1}`}
-          isCard={false}
-          faults={faultsBelow(faults, String(at))}
-          onRemove={() => write(pairs.toSpliced(at, 1))}
-        >
-          {pair.map((name, side) => (
-            <div key={side} className={styles['cell']}>
-              <TypedInput<string>
-                id={`${names.id}-${at}-${side}`}
-                aria-label={`${label} ${at + 1}: ${headings[side]}`}
-                placeholder={side === 1 ? pair[0] : undefined}
-                suggestions={inputs[side]?.columns?.map((column) => column.name)}
-                value={name}
-                show={String}
-                read={(text) => (side === 1 && text === pair[0] ? '' : text)}
-                onChange={(next) => write(pairs.with(at, pair.with(side, next ?? '')))}
-              />
-            </div>
-          ))}
-        </Row>
+    <>
+      {shared.slice(0, mostProposed).map(({ name }) => (
+        <div key={name}>
+          <Button onPress={() => accept(name)}>{t('joinOn', { name })}</Button>
+        </div>
       ))}
-    </Rows>
+      <Rows
+        {...{ label, headings }}
+        id={names.id}
+        count={pairs.length}
+        onAdd={() => write([...pairs, ['', '']])}
+      >
+        {pairs.map((pair, at) => (
+          <Row
+            key={at}
+            label={`${label} ${at + 1}`}
+            isCard={false}
+            faults={faultsBelow(faults, String(at))}
+            onRemove={() => write(pairs.toSpliced(at, 1))}
+          >
+            {pair.map((name, side) => (
+              <div key={side} className={styles['cell']}>
+                <TypedInput<string>
+                  id={`${names.id}-${at}-${side}`}
+                  aria-label={`${label} ${at + 1}: ${headings[side]}`}
+                  placeholder={side === 1 ? pair[0] : undefined}
+                  suggestions={inputs[side]?.columns?.map((column) => column.name)}
+                  value={name}
+                  show={String}
+                  read={(text) => (side === 1 && text === pair[0] ? '' : text)}
+                  onChange={(next) => write(pairs.with(at, pair.with(side, next ?? '')))}
+                />
+              </div>
+            ))}
+          </Row>
+        ))}
+      </Rows>
+    </>
   )
 }
