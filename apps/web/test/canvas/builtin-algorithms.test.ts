@@ -71,6 +71,12 @@ test.each([
   ['预测', 'model_predict'],
 ])('the first hit for "%s" is %s', (search, name) => expect(found(search)[0]).toBe(`algo_local_${name}`))
 
+test('whole words come first, and a description is not found by the middle of a word', () => {
+  expect(found('round')).not.toContain('algo_local_trim_text')
+  expect(found('count')[0]).toBe('algo_local_group_by')
+  expect(found('boost')).toContain('algo_local_model_hist_gbdt')
+})
+
 test('only twins share an icon, and none has the icon of custom algorithms', () => {
   const shown = findEntries(algorithms, { search: '' }).flatMap((entry) => manifestOfEntry(entry) ?? [])
   const byName = new Map()

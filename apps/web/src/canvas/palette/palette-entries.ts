@@ -4,7 +4,7 @@ import type { Algorithms } from '../../api/algorithms.ts'
 import { flowAlgorithms, flowManifest } from '../../document/flow-manifests.ts'
 import { flowKinds, type FlowKind } from '../../document/flow-operators.ts'
 import { listIn } from '../../document/json.ts'
-import { matchesTerm, splitWords } from './palette-words.ts'
+import { hasWord, matchesTerm, splitWords, startsWord } from './palette-words.ts'
 
 /** A node for the canvas: an algorithm, a flow operator, or a Celery task whose name is typed. */
 export type PaletteEntry =
@@ -55,10 +55,11 @@ function rankOf(entry: PaletteEntry, words: readonly string[]): number | null {
   const rank = [
     titles.some((title) => title.toLowerCase() === phrase),
     synonyms.includes(phrase),
+    words.every((word) => [...titles, ...synonyms].some((text) => hasWord(text, word))),
     isNamed && names.startsWith(words[0] ?? ''),
-    isNamed,
+    isNamed && words.every((word) => startsWord(names, word)),
     words.every(isKnownAs),
-    words.every((word) => isKnownAs(word) || more.includes(word)),
+    words.every((word) => isKnownAs(word) || startsWord(more, word)),
   ].indexOf(true)
   return rank < 0 ? null : rank
 }
@@ -114,6 +115,8 @@ export function findEntries(
   // Of twins, the one that needs no cluster comes first.
   const needsCluster = (entry: PaletteEntry): number =>
     Number(entry.kind === 'algorithm' && isOnSpark(entry.manifest))
+  const lacksOutputs = (entry: PaletteEntry): number =>
+    Number(entry.kind === 'algorithm' && entry.manifest.outputs.length === 0)
   const all = [...algorithms.values()]
     .filter(({ hidden, palette }) => !hidden && !palette?.hidden)
     .filter(({ executor }) => hasCluster || executor !== 'dc')
@@ -134,7 +137,8 @@ export function findEntries(
         (words.length === 0 ? 0 : a.rank - b.rank) ||
         needsCluster(a.entry) - needsCluster(b.entry) ||
         likelihood(b.entry) - likelihood(a.entry) ||
-        order(a.entry) - order(b.entry),
+        order(a.entry) - order(b.entry) ||
+        lacksOutputs(a.entry) - lacksOutputs(b.entry),
     )
     .map(({ entry }) => entry)
 }

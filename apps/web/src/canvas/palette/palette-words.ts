@@ -4,6 +4,12 @@ export const splitWords = (search: string): readonly string[] => search.toLowerC
 export const matchesTerm = (word: string, term: string): boolean =>
   /\p{Script=Han}/u.test(term) ? word.includes(term) || term.includes(word) : ` ${term}`.includes(` ${word}`)
 
+const spaceWords = (text: string): string => ` ${text.toLowerCase().replaceAll(/[^\p{L}\p{N}]+/gu, ' ')} `
+export const hasWord = (text: string, word: string): boolean => spaceWords(text).includes(` ${word} `)
+/** Whether a word of the text starts like this, so that "round" does not find "around". Chinese matches anywhere. */
+export const startsWord = (text: string, word: string): boolean =>
+  /^[a-z]+$/.test(word) ? spaceWords(text).includes(` ${word}`) : text.includes(word)
+
 /** Jobs that need no operator. Each has a sentence below `advice` in the texts. */
 const topics = [
   ['chart', 'charts plots graphs visualize visualise 图表 画图 绘图 可视化'],

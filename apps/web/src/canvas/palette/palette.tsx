@@ -30,7 +30,7 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
   const hasCluster = useHasCluster()
   const hasConnections = useHasConnections()
   const entries = useMemo(
-    () => findEntries(algorithms, { search, hasCluster, hasConnections }),
+    () => findEntries(algorithms, { search, wanted: { likely: ['read_file'] }, hasCluster, hasConnections }),
     [algorithms, search, hasCluster, hasConnections],
   )
   const groups = [...algorithmCategories, 'flow' as const, 'task' as const, 'spark' as const]
