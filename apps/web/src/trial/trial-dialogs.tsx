@@ -82,33 +82,33 @@ function EffectsDialog({ effects, starter, isBusy }: EffectsDialogProps) {
   const { t } = useTranslation('editor')
   const titles = useTitles()
   const [isRemembered, setRemembered] = useState(false)
+  // Saving a data set is what most drafts are run for. Replacing an upload would lose its rows.
+  const onlySaves =
+    effects?.every(({ kind, replaces }) => kind === 'dataset' && replaces?.is_upload !== true) === true
+  const offer = (isReal: boolean) => ({
+    children: t(
+      onlySaves ? (isReal ? 'trial.save' : 'trial.skipSaving') : isReal ? 'trial.runReal' : 'trial.runDry',
+    ),
+    isDisabled: isBusy,
+    onPress: () => starter.confirm({ isReal, isRemembered }),
+  })
   return (
     <Dialog
-      title={t(effects === null ? 'trial.unknownEffects' : 'trial.effects')}
+      title={t(effects === null ? 'trial.unknownEffects' : onlySaves ? 'trial.saves' : 'trial.effects')}
       onClose={starter.dismiss}
-      actions={
-        <Button
-          look="danger"
-          isDisabled={isBusy}
-          onPress={() => starter.confirm({ isReal: true, isRemembered })}
-        >
-          {t('trial.runReal')}
-        </Button>
-      }
-      confirm={{
-        children: t('trial.runDry'),
-        autoFocus: true,
-        isDisabled: isBusy,
-        onPress: () => starter.confirm({ isReal: false, isRemembered }),
-      }}
+      actions={<Button look={onlySaves ? 'plain' : 'danger'} {...offer(!onlySaves)} />}
+      confirm={{ ...offer(onlySaves), autoFocus: true }}
     >
       <Stack>
         {effects === null ? (
           <p>{t('trial.unknownEffectsMore')}</p>
         ) : (
           <>
-            <p>{t('trial.effectsMore', { count: effects.length })}</p>
-            <EffectList effects={effects} titleOf={titles.operator} />
+            {!onlySaves && <p>{t('trial.effectsMore', { count: effects.length })}</p>}
+            <EffectList
+              effects={onlySaves ? effects.map((effect) => ({ ...effect, is_skipped: false })) : effects}
+              titleOf={titles.operator}
+            />
             <Checkbox label={t('trial.remember')} isSelected={isRemembered} onChange={setRemembered} />
           </>
         )}

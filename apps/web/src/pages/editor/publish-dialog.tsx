@@ -188,8 +188,12 @@ export function PublishDialog({ publishing, candidate, onNamed }: PublishDialogP
                     />
                   )}
                 </Loaded>
-                <h3>{current === null ? t('publish.first') : t('compare.withOpen', { version })}</h3>
-                <DocumentComparison before={current?.text ?? ''} after={text} />
+                <details open={isOver || newer !== null}>
+                  <summary>
+                    {current === null ? t('publish.first') : t('compare.withOpen', { version })}
+                  </summary>
+                  <DocumentComparison before={current?.text ?? ''} after={text} />
+                </details>
               </>
             )}
           </Loaded>
