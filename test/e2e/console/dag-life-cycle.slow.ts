@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Console, startBrowser } from '../../support/browser.ts'
-import { publish } from '../../support/editor.ts'
+import { operatorNamed, publish, registerDag } from '../../support/editor.ts'
 import { inProcessCli } from '../../support/in-process-cli.ts'
 import { Platform } from '../../support/platform.ts'
 import { root } from '../../support/processes.ts'
@@ -126,4 +126,35 @@ assert client.dags(tag="python", archived=True) == []`
     { env },
   )
   expect(stderr).toContain('销售 is now v2, was v1 by admin token (销售.yaml)')
+})
+
+test("the editor hides the controls that would change another team's DAG", async () => {
+  const { api } = platform
+  const send = (method, path, body) =>
+    api.json(method, `/api/v1/${path}`, JSON.stringify(body), 'application/json')
+  for (const name of ['ours', 'theirs'])
+    await registerDag(
+      api,
+      name,
+      'dag:\n  operator_details:\n    a: { algo_name: sql, params: { query: SELECT 1 } }\n',
+    )
+  const login = { username: 'analyst', password: 'a long enough password' }
+  await send('POST', 'users', { ...login, role: 'editor' })
+  for (const args of [
+    ['add', 'risk'],
+    ['move', 'risk', '--dag', 'theirs'],
+  ])
+    expect(await inProcessCli(platform, 'teams', ...args)).toMatchObject({ code: 0 })
+  const { token } = await send('POST', 'auth/login', login)
+  const console = await Console.open(browser, { server: api.url, token })
+  const controls = console.page.getByRole('button', {
+    name: /^(Publish|Run draft|Run this|Operators|Undo.*)$/,
+  })
+  for (const [name, count] of Object.entries({ ours: 5, theirs: 0 })) {
+    await operatorNamed(await console.goto(`/dags/${name}`), 'SQL').click()
+    await console.page.getByRole('region', { name: 'Operator SQL' }).waitFor()
+    await expect.poll(() => controls.count()).toBe(count)
+  }
+  expect(await console.findings()).toEqual([])
+  await console.close()
 })

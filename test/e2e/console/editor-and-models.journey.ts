@@ -4,6 +4,7 @@ import { startBrowser } from '../../support/browser.ts'
 import { uploadCredit } from '../../support/credit-data.ts'
 import { Platform } from '../../support/platform.ts'
 import { buildWithMouse } from './scenarios/editor-building.ts'
+import { fitTwelveOperators } from './scenarios/editor-room.ts'
 import { keepDraftThroughReload, showMarkupInEditor } from './scenarios/editor.ts'
 import { trainByForm, uploadDataSet } from './scenarios/models.ts'
 import type { Scene } from './scenarios/scene.ts'
@@ -23,6 +24,9 @@ afterAll(async () => {
 })
 
 test('a DAG is built with the mouse, published and run', () => buildWithMouse(scene))
+
+test('twelve operators are legible on a laptop beside the form and the output, and nothing covers them', () =>
+  fitTwelveOperators(scene))
 
 test('an unsaved change survives a reload, and is published with the settings made after it', () =>
   keepDraftThroughReload(scene))

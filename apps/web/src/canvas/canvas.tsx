@@ -1,4 +1,3 @@
-import { FastForward, Play } from 'lucide-react'
 import { useCallback, useMemo, useRef, type DragEvent } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms, type Algorithms } from '../api/algorithms.ts'
@@ -13,16 +12,17 @@ import type { GraphView } from '../graph/graph-view.ts'
 import { boundsOf, holds } from '../graph/view-window.ts'
 import { OperatorMarksContext, type OperatorMarks } from '../graph/operator-marks.ts'
 import { OperatorStates, OperatorStatesContext } from '../graph/operator-states.ts'
+import { idOfEdge } from '../graph/wire.tsx'
 import { TemplateGallery } from '../templates/template-gallery.tsx'
 import { useTrialResults } from '../trial/use-trials.ts'
 import { addEntry } from './palette/add-entry.ts'
 import { addNote } from './commands/add-note.ts'
 import { useClipboard } from './commands/clipboard.ts'
-import { CommandButton } from './commands/command-button.tsx'
 import { useEditor, useEditorState, type Editor } from './editor-state.ts'
 import styles from './canvas.module.css'
 import { entryOf } from './palette/palette-entries.ts'
 import { dragType } from './palette/palette.tsx'
+import { makeRoomForEdge } from './layout/make-room.ts'
 import { PlaceByClick } from './layout/place-by-click.tsx'
 import { useProblemCounts } from './problems/problem-counts.ts'
 import { useTitles } from './titles.ts'
@@ -41,7 +41,7 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
   const view = useRef<GraphView | null>(null)
   const pointer = useRef<Point | undefined>(undefined)
   const editing = useEditing()
-  const marks = useMarks(document, operators, isOff)
+  const marks = useMarks(document, operators)
   const states = useTrialStates()
   useClipboard(
     editor,
@@ -52,7 +52,13 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
     const entry = entryOf(event.dataTransfer.getData(dragType), editor.host.algorithms())
     if (entry === undefined || view.current === null) return
     event.preventDefault()
-    addEntry(editor, entry, { at: view.current.toGraph({ x: event.clientX, y: event.clientY }) })
+    const { clientX: x, clientY: y } = event
+    // Between close rows, the names of the ports lie on top of the edge.
+    const hit = window.document
+      .elementsFromPoint(x, y)
+      .map((each) => each.closest('.react-flow__edge')?.getAttribute('data-id'))
+    const into = document.edges.find((each) => each.sourcePort !== null && hit.includes(idOfEdge(each)))
+    addEntry(editor, entry, { at: view.current.toGraph({ x, y }), ...(into && { into }) })
   }
   return (
     <div
@@ -193,7 +199,7 @@ function useEditing(): GraphEditing {
         editor.change((document) => {
           const freed = replaced === null ? document : disconnect(document, [replaced])
           const fit = fitOf(edge)
-          return fit.fits ? connect(freed, { edge: fit.edge, isMultiple: fit.isMultiple }) : document
+          return fit.fits ? makeRoomForEdge(connect(freed, fit), fit.edge) : document
         }),
       onDisconnect: (edge) => {
         editor.change((document) => disconnect(document, [edge]))
@@ -237,14 +243,7 @@ function useTrialStates(): OperatorStates {
   }, [results])
 }
 
-const toolbar = (
-  <>
-    <CommandButton id="runThis" icon={Play} isShort />
-    <CommandButton id="runToHere" icon={FastForward} isShort />
-  </>
-)
-
-function useMarks(document: DagDocument, operators: readonly GraphOperator[], isOff: boolean): OperatorMarks {
+function useMarks(document: DagDocument, operators: readonly GraphOperator[]): OperatorMarks {
   const { t } = useTranslation('editor')
   const { t: common } = useTranslation()
   const results = useTrialResults()
@@ -267,7 +266,6 @@ function useMarks(document: DagDocument, operators: readonly GraphOperator[], is
     () => ({
       problems,
       results,
-      toolbar: isOff ? null : toolbar,
       clear,
       describe: (id: string) => {
         const { category = 'unknown', inputs = [], outputs = [] } = byId.get(id) ?? {}
@@ -286,6 +284,6 @@ function useMarks(document: DagDocument, operators: readonly GraphOperator[], is
           .join(', ')
       },
     }),
-    [problems, results, isOff, clear, byId, titles, t, common],
+    [problems, results, clear, byId, titles, t, common],
   )
 }

@@ -38,6 +38,7 @@ export async function createEditor({ content, calls, host }: NewEditor): Promise
     placing: null,
     goTo: null,
     readOnly: null,
+    mayEdit: true,
     problems: [],
     unreadFields: [],
     fallbackName: null,

@@ -65,6 +65,8 @@ export interface EditorState {
   readonly goTo: { readonly offset: number } | null
   /** Why nothing can be changed, in words; null: it can. */
   readonly readOnly: string | null
+  /** False if the server would refuse this person's changes. The controls for them are then hidden. */
+  readonly mayEdit: boolean
   readonly problems: readonly ProblemView[]
   readonly unreadFields: readonly UnreadField[]
   /** What writes the text broke down: nothing more can be changed. */

@@ -42,8 +42,9 @@ const coordInTime: Coord<unknown, unknown> = (layers, separation) =>
   (sizeOf(layers) > mostStraightened ? coordCenter() : coordGreedy())(layers, separation)
 
 const gapX = 24
-/** Rows move closer together as they get more, so that ten of them can be read on a laptop. */
-const chooseGapY = (rows: number): number => (rows <= 8 ? 72 : rows === 10 ? 46 : 58)
+/** Rows move closer together as they get more, so that twelve of them can be read on a laptop. */
+const chooseGapY = (rows: number): number =>
+  rows <= 8 ? 72 : rows === 10 ? 46 : rows === 11 || rows === 12 ? 38 : 58
 
 /** Places from top to bottom, along the edges. The middle of what had places stays where it was. Gives places, no more. */
 export function layoutOf({ operators, edges, size }: LayoutRequest): ReadonlyMap<string, Point> {

@@ -9,7 +9,7 @@ import {
 } from '@xyflow/react'
 import { Maximize, Minus, Plus, StickyNote as NoteIcon } from 'lucide-react'
 import '@xyflow/react/dist/style.css'
-import { useContext, useEffect, useMemo, useState } from 'react'
+import { useContext, useEffect, useMemo, useState, type CSSProperties, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { usePreferences } from '../app/preferences.ts'
 import type { Edge, Point } from '../document/document.ts'
@@ -20,7 +20,7 @@ import styles from './dag-graph.module.css'
 import { explainEdges } from './edge-meanings.ts'
 import { EdgeRouter } from './edge-router.ts'
 import { EditingContext, type GraphEditing } from './editing.ts'
-import { nodeSize, toCanvas, toDocument } from './geometry.ts'
+import { chooseTextSize, nodeSize, textSizes, toCanvas, toDocument } from './geometry.ts'
 import { operatorSize, type GraphData, type GraphOperator } from './graph-data.ts'
 import { scales, useGraphView, type GraphView } from './graph-view.ts'
 import { OperatorMarksContext } from './operator-marks.ts'
@@ -183,7 +183,7 @@ function Graph(props: DagGraphProps) {
 
   return (
     <WhyNotContext value={whyNot}>
-      <div className={styles['graph']} data-editable={editing !== null || undefined}>
+      <ZoomFrame isEditable={editing !== null}>
         {window?.isFar === true && (
           <Overview operators={operators} byId={byId} edges={edges} selected={selected} />
         )}
@@ -239,8 +239,24 @@ function Graph(props: DagGraphProps) {
             {operators.length > 0 && <ViewControls view={view} operators={operators} />}
           </ReactFlow>
         </EdgeRouterContext>
-      </div>
+      </ZoomFrame>
     </WhyNotContext>
+  )
+}
+
+/** Operators take their text size and their level of detail from this element, so a zoom renders none of them again. */
+function ZoomFrame({ isEditable, children }: { readonly isEditable: boolean; readonly children: ReactNode }) {
+  const size = useStore(({ transform: [, , scale] }) => chooseTextSize(scale))
+  return (
+    <div
+      className={styles['graph']}
+      style={{ '--operator-text': `${size}px` } as CSSProperties}
+      data-editable={isEditable || undefined}
+      data-compact={size > 15 || undefined}
+      data-titles={size > textSizes.compact || undefined}
+    >
+      {children}
+    </div>
   )
 }
 

@@ -21,13 +21,17 @@ export const toDocument = ({ x, y }: Point): Point => ({
   y: Math.round(y / stretch.y),
 })
 
-/** Font sizes in an operator. Two lines of the largest fill it. */
-export const textSizes = { usual: 13, largest: 21 } as const
+/** Font sizes in an operator. Two lines of the compact size fill it, and the largest is for a title alone. */
+export const textSizes = { usual: 13, compact: 21, largest: 30 } as const
 export const legiblePixels = 12
+/** Below this scale, an operator shows only its title and its state. */
+const titleScale = 0.5
 
 /** Text grows as the view zooms out, so that a graph above an open table can still be read. */
 export const chooseTextSize = (scale: number): number =>
-  Math.min(textSizes.largest, Math.max(textSizes.usual, Math.ceil(legiblePixels / scale)))
+  scale < titleScale
+    ? Math.min(textSizes.largest, Math.ceil((legiblePixels - 1) / scale))
+    : Math.min(textSizes.compact, Math.max(textSizes.usual, Math.ceil(legiblePixels / scale)))
 
 export const portHeight = 18
 

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef } from 'react'
 import type { Point } from '../document/document.ts'
 import { legiblePixels, measureBox, noteSize, stretch, textSizes, toCanvas, toDocument } from './geometry.ts'
 import { operatorSize, type GraphOperator } from './graph-data.ts'
-import { viewOf } from './use-graph-window.ts'
+import { farScale, viewOf } from './use-graph-window.ts'
 import { boundsOf, boundsOfPoints, type Rect } from './view-window.ts'
 
 export const scales = { least: 0.02, most: 2 } as const
@@ -12,10 +12,10 @@ export const scales = { least: 0.02, most: 2 } as const
 const legibleScale = legiblePixels / textSizes.usual
 /** Kept free around what is brought into view. */
 const margin = 18
-/** Further screen pixels, which keep an operator's buttons clear of the edge and of the link in the corner. */
-const buttonRoom = { x: 24, y: 36 }
-/** Screen pixels around a fitted graph. Detours and the buttons of the selected operator need the room at the sides. */
-const padding = { x: 48, y: 16 }
+/** Further screen pixels, which keep an operator's outputs clear of the edge and of the link in the corner. */
+const buttonRoom = { x: 56, y: 14 }
+/** Screen pixels around a fitted graph. Detours and the controls of the canvas need the room at the sides. */
+const padding = { x: 56, y: 16 }
 
 const listCorners = ({ left, top, right, bottom }: Rect): Point[] => [
   { x: left, y: top },
@@ -95,13 +95,13 @@ export function useGraphView(notes: readonly Point[]): GraphView {
           bottom: y + height + buttonRoom.y / (stretch.y * scale),
         }
         const view = seen()
-        if (scale < 0.5) {
+        if (scale < farScale) {
           void flow.setCenter((x + width / 2) * stretch.x, (y + height / 2) * stretch.y, { zoom: 0.8 })
           return
         }
         // No further than needed: one keeps seeing what one was looking at.
         const by = (start: number, end: number, from: number, to: number): number =>
-          start < from + margin ? from + margin - start : Math.min(0, to - margin - end)
+          start < from ? from + margin - start : end > to ? to - margin - end : 0
         const [right, down] = [
           by(box.left, box.right, view.left, view.right),
           by(box.top, box.bottom, view.top, view.bottom),

@@ -1,4 +1,4 @@
-import { createContext, type ReactNode } from 'react'
+import { createContext } from 'react'
 
 /** What an editor shows on an operator beside what it is. */
 export interface OperatorMark {
@@ -36,8 +36,6 @@ interface OperatorResult {
 
 export interface OperatorMarks {
   readonly results?: ReadonlyMap<string, OperatorResult>
-  /** Buttons beside the selected operator. */
-  readonly toolbar?: ReactNode
   readonly problems: ReadonlyMap<string, OperatorMark>
   /** Null: none is faded. */
   readonly clear: ReadonlySet<string> | null

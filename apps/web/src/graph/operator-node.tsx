@@ -1,13 +1,5 @@
 import type { DatasetView } from '@celeriac/contracts/http'
-import {
-  Handle,
-  NodeToolbar,
-  Position,
-  useStore,
-  type Node,
-  type NodeHandle,
-  type NodeProps,
-} from '@xyflow/react'
+import { Handle, Position, type Node, type NodeHandle, type NodeProps } from '@xyflow/react'
 import { CircleAlert, History, Pencil, TriangleAlert } from 'lucide-react'
 import { memo, useContext, useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -15,7 +7,7 @@ import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import { errorText } from '../text/server-text.ts'
 import { OperatorIcon } from '../ui/operator-icon.tsx'
-import { chooseTextSize, nodeSize, placePort, portHeight } from './geometry.ts'
+import { nodeSize, placePort, portHeight } from './geometry.ts'
 import type { GraphOperator, GraphPort } from './graph-data.ts'
 import { OperatorMarksContext } from './operator-marks.ts'
 import styles from './operator-node.module.css'
@@ -86,12 +78,8 @@ function OperatorBox({
   const { t, i18n } = useTranslation(['canvas', 'editor'])
   const { id, title, subtitle, category, inputs, outputs, written, manifest } = operator
   const state = useOperatorState(id)
-  const { problems, clear, results, toolbar } = useContext(OperatorMarksContext)
+  const { problems, clear, results } = useContext(OperatorMarksContext)
   const [isHovered, setHovered] = useState(false)
-  const fontSize = useStore(({ transform: [, , scale] }) => chooseTextSize(scale))
-  const isCompact = fontSize > 15
-  // The name of a second output then reaches past the operator.
-  const toolbarOffset = isCompact && outputs.length === 2 ? 64 : 14
   const change = results?.get(id)?.change ?? null
   const mark = problems.get(id)
   const isChinese = i18n.language === 'zh'
@@ -105,8 +93,7 @@ function OperatorBox({
   return (
     <div
       className={styles['operator']}
-      style={{ ...nodeSize, fontSize }}
-      data-compact={isCompact || undefined}
+      style={nodeSize}
       data-category={category}
       data-selected={selected || undefined}
       data-state={state?.state}
@@ -128,8 +115,8 @@ function OperatorBox({
           {line}
         </small>
       </div>
-      {operator.isOnSpark === true && <span className={styles['platform']}>Spark</span>}
-      {operator.isRepeated === true && <span className={styles['repeated']}>for_each</span>}
+      {operator.isOnSpark === true && <span className={styles['badge']}>Spark</span>}
+      {operator.isRepeated === true && <span className={styles['badge']}>for_each</span>}
       {mark !== undefined && (
         <span
           className={styles['mark']}
@@ -150,11 +137,6 @@ function OperatorBox({
         <span className={styles['changed']} title={t(`editor:trial.changed.${change}`)}>
           {change === 'own' ? <Pencil size={11} aria-hidden /> : <History size={11} aria-hidden />}
         </span>
-      )}
-      {selected && toolbar != null && (
-        <NodeToolbar position={Position.Right} offset={toolbarOffset} className={styles['toolbar'] ?? ''}>
-          {toolbar}
-        </NodeToolbar>
       )}
       {inputs.map((port, slot) => (
         <Port key={port.index} operator={id} port={port} slot={slot} count={inputs.length} side="in" />

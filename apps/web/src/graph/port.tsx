@@ -1,10 +1,10 @@
-import { Handle, Position, useConnection, useStore } from '@xyflow/react'
+import { Handle, Position, useConnection } from '@xyflow/react'
 import { Plus } from 'lucide-react'
 import { createContext, useContext, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useFormats } from '../ui/format.tsx'
 import { EditingContext, type PortPlace } from './editing.ts'
-import { legiblePixels, placePort, textSizes } from './geometry.ts'
+import { placePort, textSizes } from './geometry.ts'
 import type { GraphOperator, GraphPort } from './graph-data.ts'
 import styles from './port.module.css'
 import { useTargetStyle } from './use-target-style.ts'
@@ -86,10 +86,8 @@ export function PortPlus({ operator, port }: { readonly operator: GraphOperator;
   const { t } = useTranslation('canvas')
   const editing = useContext(EditingContext)
   const style = useTargetStyle()
-  // From further away it would cover the next port.
-  const isNear = useStore(({ transform: [, , scale] }) => scale >= legiblePixels / textSizes.largest)
   const label = t('addAfter', { operator: operator.title, port: port.label })
-  if (!isNear || port.types[0] === 'Deployment') return null
+  if (port.types[0] === 'Deployment') return null
   return (
     <button
       type="button"

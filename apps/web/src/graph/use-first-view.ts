@@ -2,6 +2,7 @@ import { useStore } from '@xyflow/react'
 import { useEffect, useRef } from 'react'
 import type { GraphOperator } from './graph-data.ts'
 import type { GraphView } from './graph-view.ts'
+import { farScale } from './use-graph-window.ts'
 
 export interface FirstView {
   readonly view: GraphView
@@ -23,7 +24,7 @@ export function useFirstView({ view, operators, selected, start, hasSize }: Firs
     if (!hasSize || !isFilled) return
     const place = (): string => JSON.stringify(view.current())
     const only = selected.size === 1 ? operators.find(({ id }) => selected.has(id)) : undefined
-    const wasLegible = placed.current !== null && view.current().scale >= 0.5
+    const wasLegible = placed.current !== null && view.current().scale >= farScale
     if (placed.current !== null && placed.current !== place() && !view.isFitted()) {
       if (only !== undefined) view.reveal(only)
       return

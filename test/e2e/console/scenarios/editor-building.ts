@@ -87,6 +87,8 @@ export async function buildWithMouse(scene: Scene): Promise<void> {
   )
   expect(await console.findings()).toEqual([])
 
+  // In CI, the tutorial adds a deployment.
+  if (scene.scanned !== undefined) return
   // The sample DAG deploys nothing, so it gets one operator more.
   await operatorNamed(page, 'Logistic regression').click()
   await palette.getByRole('button', { name: 'Deploy model', exact: true }).dblclick()

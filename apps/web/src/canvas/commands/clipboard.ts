@@ -3,6 +3,7 @@ import { addedOperators, disconnect, pasteFragment, removeOperators } from '../.
 import type { DagDocument, Point } from '../../document/document.ts'
 import { copyFragment } from '../../document/fragment.ts'
 import type { Editor } from '../editor-state.ts'
+import { moveClear } from '../layout/make-room.ts'
 import { fragmentIn } from '../yaml/text-work.ts'
 
 /** What was copied last in this tab: menus cannot read the clipboard of the browser. */
@@ -39,7 +40,7 @@ export function duplicateSelected(editor: Editor): void {
 
 function paste(editor: Editor, fragment: DagDocument, at: Point | undefined): void {
   const before = editor.store.getState().document
-  editor.change((document) => pasteFragment(document, { fragment, ...(at && { at }) }))
+  editor.change((document) => moveClear(document, pasteFragment(document, { fragment, ...(at && { at }) })))
   const { document: after } = editor.store.getState()
   const added = addedOperators(before, after)
   editor.select(added)

@@ -1,7 +1,7 @@
 import type { LucideIcon } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { Button, IconButton, type ButtonProps } from '../../ui/button.tsx'
-import { commandOf, type CommandId } from './editor-commands.ts'
+import { commandOf, isOffered, type CommandId } from './editor-commands.ts'
 import { useEditor, useEditorState } from '../editor-state.ts'
 import { showKeys } from './keys.ts'
 
@@ -21,6 +21,7 @@ export function CommandButton({ id, icon, look = 'plain', isShort = false }: Com
     const why = whyNot?.(state) ?? null
     return why === null ? null : why === 'readOnly' ? state.readOnly : t(`why.${why}`)
   })
+  if (!useEditorState((state) => isOffered(commandOf(id), state))) return null
   const name = t(`command.${id}`)
   const props = { icon, whyNot: reason, onPress: () => run(editor) }
   return isShort ? (

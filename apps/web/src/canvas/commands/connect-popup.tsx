@@ -5,6 +5,7 @@ import { manifestOf, type DagDocument } from '../../document/document.ts'
 import { fitsWith } from '../../document/ports.ts'
 import type { PortPlace } from '../../graph/port.tsx'
 import { useEditor, type Editor, type Popup } from '../editor-state.ts'
+import { makeRoomForEdge } from '../layout/make-room.ts'
 import { useTitles } from '../titles.ts'
 import { SearchPopup, type Found } from './search-popup.tsx'
 
@@ -44,7 +45,7 @@ export function ConnectPopup({ popup }: { readonly popup: Extract<Popup, { kind:
                 fit.replaces === null ? '' : `· ${t('connect.replaces')}`,
               ].join(' '),
               about: id,
-              act: () => editor.change((now) => connect(now, { edge: fit.edge, isMultiple: fit.isMultiple })),
+              act: () => editor.change((now) => makeRoomForEdge(connect(now, fit), fit.edge)),
             }
             found.push({ item, rank })
           }

@@ -277,5 +277,7 @@ const table = [
 
 export type CommandId = (typeof table)[number]['id']
 export const editorCommands: readonly EditorCommand[] = table
+export const isOffered = ({ whyNot }: EditorCommand, state: EditorState): boolean =>
+  state.mayEdit || whyNot?.(state) !== 'readOnly'
 export const commandOf = (id: CommandId): EditorCommand =>
   editorCommands.find((each) => each.id === id) as EditorCommand

@@ -5,7 +5,7 @@ import type { Point } from '../../document/document.ts'
 import { manifestOf } from '../../document/document.ts'
 import { categoryOf } from '../../graph/graph-data.ts'
 import { chooseOperatorIcon } from '../../ui/operator-icon.tsx'
-import { editorCommands } from './editor-commands.ts'
+import { editorCommands, isOffered } from './editor-commands.ts'
 import { useEditor } from '../editor-state.ts'
 import { showKeys } from './keys.ts'
 import { show } from './navigate.ts'
@@ -52,7 +52,7 @@ export function FindPopup({ screen }: { readonly screen: Point | null }) {
       const commands = editorCommands.flatMap((command): Found[] => {
         const { id, keys = [], icon, whyNot, run } = command
         const label = t(`command.${id}`)
-        if (id === 'find' || !fits(`${label} ${id}`)) return []
+        if (id === 'find' || !isOffered(command, state) || !fits(`${label} ${id}`)) return []
         const reason = whyNot?.(state) ?? null
         if (screen !== null && (reason !== null || icon === undefined || command.group === 'document'))
           return []

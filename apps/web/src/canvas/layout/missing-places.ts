@@ -8,7 +8,7 @@ import type { Places } from '../../workers/layout-client.ts'
 import { measureNote } from './note-places.ts'
 
 export const rowStep = 95
-const columnStep = operatorSize.width + 30
+export const columnStep = operatorSize.width + 30
 const cellSize = 300
 
 /** The room that operators and notes leave. A grid keeps searches fast among thousands of operators. */
@@ -29,14 +29,15 @@ export class FreeSpace {
   claim(wish: Point): Point {
     const key = `${wish.x} ${wish.y}`
     let at = this.#answers.get(key) ?? wish
-    while (this.#isTaken(grownBy(measureBox(at), 10))) at = { x: at.x + columnStep, y: at.y }
+    while (!this.isFree(at)) at = { x: at.x + columnStep, y: at.y }
     this.#answers.set(key, at)
     this.#occupy(measureBox(at))
     return at
   }
 
-  #isTaken(box: Rect): boolean {
-    return listCells(box).some((cell) => this.#cells.get(cell)?.some((other) => overlaps(box, other)))
+  isFree(at: Point): boolean {
+    const box = grownBy(measureBox(at), 10)
+    return !listCells(box).some((cell) => this.#cells.get(cell)?.some((other) => overlaps(box, other)))
   }
 
   #occupy(box: Rect): void {

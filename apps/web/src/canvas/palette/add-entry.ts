@@ -2,33 +2,26 @@ import { plainName } from '../../api/algorithm-names.ts'
 import type { JsonObject } from '@celeriac/core'
 import { isPythonStep, type AlgorithmManifest } from '@celeriac/dag'
 import { addedOperators, addOperator, moveOperators } from '../../document/commands/index.ts'
-import { manifestOf, type DagDocument, type Edge, type Point } from '../../document/document.ts'
-import { reachedFrom } from '../../document/ports.ts'
+import type { DagDocument, Edge, Point } from '../../document/document.ts'
 import { operatorSize } from '../../graph/graph-data.ts'
 import type { Output } from './add-sources.ts'
 import { wireAdded, wireThrough, type Place } from './add-wiring.ts'
 import type { Editor } from '../editor-state.ts'
 import { starterCode } from '../../steps/step-files.ts'
+import { placeWired } from '../layout/make-room.ts'
 import { findTopmost, FreeSpace, rowStep } from '../layout/missing-places.ts'
-import { boxOf } from '../commands/navigate.ts'
+import { boxOf, fitAll } from '../commands/navigate.ts'
 import type { PaletteEntry } from './palette-entries.ts'
 
-const step = { x: 0, y: rowStep } as const
-/** Below several outputs, edges need room to pass each other. */
-const branchStep = 120
 const newTask = 'tasks.name'
 
 /** Puts an operator on the canvas, wires it to where it was asked for, and chooses it. */
 export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { at: null }): void {
-  const { document: written, selected, places } = editor.store.getState()
-  // The new operator gets coordinates, so the others must keep the places at which they are shown.
-  const document = moveOperators(written, { ids: places.keys(), by: { x: 0, y: 0 }, shownAt: places })
+  const { selected } = editor.store.getState()
+  const document = pinPlaces(editor)
   const manifests = editor.host.algorithms()
   const [only] = selected.size === 1 ? selected : []
-  const placeOf = (id: string): Point | undefined => document.operators.get(id)?.at ?? places.get(id)
-  const near = place.at === null && only !== undefined ? placeOf(only) : undefined
-  const { outputs = [] } = manifestOf(manifests, document.operators.get(only ?? '')) ?? {}
-  const gap = place.into === undefined ? null : gapIn(document, place.into, placeOf)
+  const near = document.operators.get(only ?? '')?.at
   // A source of a table joins the top row, unless it is about to wait for the selected flow operator.
   const isSource =
     entry.kind === 'algorithm' &&
@@ -36,36 +29,28 @@ export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { a
     entry.manifest.outputs[0]?.type === 'Table' &&
     document.operators.get(only ?? '')?.flow == null
   const at =
-    gap?.at ??
     place.at ??
     (isSource ? findTopmost([...document.operators.values()].flatMap((each) => each.at ?? [])) : undefined) ??
-    (near === undefined
-      ? middleOf(editor)
-      : { x: near.x + step.x, y: near.y + (outputs.length > 1 ? branchStep : step.y) })
+    (near == null ? middleOf(editor) : { x: near.x, y: near.y + rowStep })
   const what =
     entry.kind === 'task'
       ? { task: entry.name ?? newTask }
       : entry.kind === 'flow'
         ? { flow: entry.flow }
         : { algorithm: plainName(entry.manifest) }
-  const after = addOperator(gap?.document ?? document, {
+  const after = addOperator(document, {
     what,
     params: isPythonStep(what.algorithm ?? null) ? { code: starterCode } : {},
     title: editor.host.nameOf(entry),
-    at: new FreeSpace(gap?.document ?? document).claim(
-      place.at === null ? at : { x: at.x - operatorSize.width / 2, y: at.y },
-    ),
+    at: new FreeSpace(document).claim(place.at === null ? at : { x: at.x - operatorSize.width / 2, y: at.y }),
   })
   const [id] = addedOperators(document, after)
   if (id === undefined) return
-  editor.change(() => wireAdded(after, manifests, { id, only, place }))
-  editor.select([id])
-  const view = editor.host.view()
-  const box = boxOf(editor, id)
-  if (view !== null && box !== null) {
-    view.reveal(box)
-    view.focus(id)
-  }
+  const wired = wireAdded(after, manifests, { id, only, place })
+  const isPlacedByUs = place.at === null || place.into !== undefined
+  editor.change(() => (isPlacedByUs ? placeWired(wired, manifests, id) : wired))
+  showAdded(editor, id, isPlacedByUs)
+  editor.host.view()?.focus(id)
 }
 
 interface Insertion {
@@ -81,39 +66,32 @@ export function insertEntry(
   manifest: AlgorithmManifest,
   { params, from, edges }: Insertion,
 ): void {
-  const { document: written, places } = editor.store.getState()
-  let document = moveOperators(written, { ids: places.keys(), by: { x: 0, y: 0 }, shownAt: places })
-  const placeOf = (id: string): Point | undefined => document.operators.get(id)?.at ?? undefined
-  for (const edge of edges) document = gapIn(document, edge, placeOf)?.document ?? document
-  const { x, y } = placeOf(from.operator) ?? middleOf(editor)
+  const document = pinPlaces(editor)
   const after = addOperator(document, {
     what: { algorithm: plainName(manifest) },
     params,
     title: editor.host.nameOf({ kind: 'algorithm', manifest }),
-    at: new FreeSpace(document).claim({ x, y: y + step.y }),
+    at: middleOf(editor),
   })
   const [id] = addedOperators(document, after)
   if (id === undefined) return
-  editor.change(() => wireThrough(after, { id, from, edges }))
-  editor.select([id])
-  const box = boxOf(editor, id)
-  if (box !== null) editor.host.view()?.reveal(box)
+  editor.change(() => placeWired(wireThrough(after, { id, from, edges }), editor.host.algorithms(), id))
+  showAdded(editor, id, true)
   editor.host.openForm()
 }
 
-/** Room between the ends of an edge: what comes after it moves down. */
-function gapIn(
-  document: DagDocument,
-  { source, target }: Edge,
-  placeOf: (id: string) => Point | undefined,
-): { readonly document: DagDocument; readonly at: Point } | null {
-  const [above, below] = [placeOf(source), placeOf(target)]
-  if (above === undefined || below === undefined) return null
-  const at = { x: below.x, y: above.y + step.y }
-  const missing = at.y + step.y - below.y
-  if (missing <= 0) return { document, at }
-  const ids = [target, ...reachedFrom(document, target, 'downstream')]
-  return { document: moveOperators(document, { ids, by: { x: 0, y: missing } }), at }
+/** Before some operators get coordinates or move, the others must keep the places at which they are shown. */
+function pinPlaces({ store }: Editor): DagDocument {
+  const { document, places } = store.getState()
+  return moveOperators(document, { ids: places.keys(), by: { x: 0, y: 0 }, shownAt: places })
+}
+
+/** A view that showed the whole DAG goes on doing so, unless the user chose the place. */
+function showAdded(editor: Editor, id: string, mayFit: boolean): void {
+  editor.select([id])
+  if (mayFit && editor.host.view()?.isFitted() === true) fitAll(editor)
+  const box = boxOf(editor, id)
+  if (box !== null) editor.host.view()?.reveal(box)
 }
 
 function middleOf(editor: Editor): Point {

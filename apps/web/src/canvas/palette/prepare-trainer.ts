@@ -12,18 +12,12 @@ import {
   type ColumnSample,
 } from '@celeriac/dag'
 import { findIndexColumns } from '@celeriac/contracts/http'
-import {
-  addedOperators,
-  addOperator,
-  connect,
-  moveOperators,
-  setParam,
-} from '../../document/commands/index.ts'
+import { addedOperators, addOperator, connect, setParam } from '../../document/commands/index.ts'
 import type { DagDocument } from '../../document/document.ts'
 import { textIn } from '../../document/json.ts'
 import { reachedFrom } from '../../document/ports.ts'
 import { algorithmIn, findSource, manifestIn, type Graph } from './add-sources.ts'
-import { FreeSpace, rowStep } from '../layout/missing-places.ts'
+import { placeWired } from '../layout/make-room.ts'
 
 const namesIn = (...values: unknown[]): string[] => values.flat().filter((name) => typeof name === 'string')
 
@@ -107,23 +101,26 @@ export function insertSteps(graph: Graph, id: string, { steps }: PlannedSteps): 
   ]
   if (operator === undefined || trainer === undefined || start === undefined) return graph.document
   const catalog = createAlgorithmCatalog([...graph.manifests.values()])
-  const { x, y } = operator.at ?? { x: 0, y: 0 }
-  const ids = [id, ...reachedFrom(graph.document, id, 'downstream')]
-  let document = moveOperators(graph.document, { ids, by: { x: 0, y: steps.length * rowStep } })
+  let { document } = graph
   let from = { source: start.operator, sourcePort: start.index }
-  for (const [index, { algorithm, params }] of steps.entries()) {
+  for (const { algorithm, params } of steps) {
     const manifest = catalog.get(algorithm)
     const after = addOperator(document, {
       what: { algorithm: catalog.plainName(algorithm) },
       params: manifest === undefined ? params : plainParams(manifest, params, catalog),
-      at: new FreeSpace(document).claim({ x, y: y + index * rowStep }),
+      at: operator.at ?? { x: 0, y: 0 },
     })
     const [added = ''] = addedOperators(document, after)
     document = connect(after, { edge: { ...from, target: added, targetPort: 0 } })
     from = { source: added, sourcePort: 0 }
+    document = placeWired(
+      connect(document, { edge: { ...from, target: id, targetPort: 0 } }),
+      graph.manifests,
+      added,
+    )
   }
   for (const name of Object.keys(operator.params))
     if (canonicalParamName(trainer, name) === 'x_cols')
       document = setParam(document, { id, name, value: undefined })
-  return connect(document, { edge: { ...from, target: id, targetPort: 0 } })
+  return document
 }

@@ -1,6 +1,6 @@
 import { useTranslation } from 'react-i18next'
 import { Button } from '../../ui/button.tsx'
-import { commandOf, type CommandId } from '../commands/editor-commands.ts'
+import { commandOf, isOffered, type CommandId } from '../commands/editor-commands.ts'
 import { useEditor, useEditorState } from '../editor-state.ts'
 import styles from './operator-panel.module.css'
 
@@ -31,6 +31,7 @@ export function SelectionPanel({ count }: { readonly count: number }) {
       <div className={styles['actions']}>
         {offered.map((id) => {
           const { icon, whyNot, run } = commandOf(id)
+          if (!isOffered(commandOf(id), state)) return null
           const reason = whyNot?.(state) ?? null
           return (
             <Button

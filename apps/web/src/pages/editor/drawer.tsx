@@ -1,5 +1,5 @@
 import { ChevronDown, Maximize2, Minimize2 } from 'lucide-react'
-import { useState, type ReactNode } from 'react'
+import { useState, type CSSProperties, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../../app/search.ts'
 import { useEditor, useSelectedOperator, type Shown } from '../../canvas/editor-state.ts'
@@ -12,6 +12,7 @@ import { PreviewPanel } from '../../preview/preview-panel.tsx'
 import { TrialLog, TrialOutput } from '../../trial/trial-output.tsx'
 import { IconButton } from '../../ui/button.tsx'
 import styles from './drawer.module.css'
+import { PanelGrip, useChosenSize } from './panel-grip.tsx'
 
 const parts = ['problems', 'preview', 'output', 'log'] as const
 type Part = (typeof parts)[number]
@@ -32,6 +33,7 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
   const due = problems.filter(({ isPending }) => isPending !== true)
   const [asked, setPart] = useSearchState<string>('panel', '')
   const [isTall, setTall] = useState(false)
+  const share = useChosenSize('drawer')
   const part = parts.find((each) => each === asked)
   const hasErrors = due.some(({ severity }) => severity === 'error')
   const titles = {
@@ -63,47 +65,64 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
     if (shown === 'canvas' || shown === 'list') editor.host.show('split')
   }
   return (
-    <div
-      className={styles['drawer']}
-      data-part={part}
-      data-tall={(isTall && part !== undefined) || undefined}
-    >
-      <div className={styles['bar']}>
-        <div className={styles['parts']}>
-          {toggle('problems', <ProblemsStatus />, hasErrors ? 'bad' : due.length > 0 ? 'warn' : undefined)}
-          {toggle('preview')}
-          {toggle('output')}
-          {toggle('log')}
+    <>
+      {part !== undefined && !isTall && <PanelGrip panel="drawer" />}
+      <div
+        className={styles['drawer']}
+        style={{ '--chosen': share && `${share}cqh` } as CSSProperties}
+        data-part={part}
+        data-tall={(isTall && part !== undefined) || undefined}
+      >
+        <div className={styles['bar']}>
+          <div className={styles['parts']}>
+            {toggle('problems', <ProblemsStatus />, hasErrors ? 'bad' : due.length > 0 ? 'warn' : undefined)}
+            {toggle('preview')}
+            {toggle('output')}
+            {toggle('log')}
+          </div>
+          {status}
+          {part !== undefined && (
+            <span className={styles['sizes']}>
+              <IconButton
+                icon={isTall ? Minimize2 : Maximize2}
+                label={t('drawer.tall')}
+                isOn={isTall}
+                onPress={() => setTall(!isTall)}
+              />
+              <IconButton icon={ChevronDown} label={t('drawer.close')} onPress={() => setPart('')} />
+            </span>
+          )}
         </div>
-        {status}
         {part !== undefined && (
-          <span className={styles['sizes']}>
-            <IconButton
-              icon={isTall ? Minimize2 : Maximize2}
-              label={t('drawer.tall')}
-              isOn={isTall}
-              onPress={() => setTall(!isTall)}
-            />
-            <IconButton icon={ChevronDown} label={t('drawer.close')} onPress={() => setPart('')} />
-          </span>
+          <section
+            key={part}
+            ref={part === 'problems' ? undefined : keepHeight}
+            className={styles['content']}
+            aria-label={t('drawer.of', { part: titles[part] })}
+            tabIndex={0}
+          >
+            {part === 'problems' && problems.length > 0 && <ProblemList onShowText={showText} />}
+            {part === 'preview' && <PreviewPanel operator={operator?.id ?? null} />}
+            {part === 'output' && (
+              <OutputTools operator={operator?.id ?? ''}>
+                <TrialOutput dag={dag} operator={operator} />
+              </OutputTools>
+            )}
+            {part === 'log' && <TrialLog operator={operator} />}
+          </section>
         )}
       </div>
-      {part !== undefined && (
-        <section
-          className={styles['content']}
-          aria-label={t('drawer.of', { part: titles[part] })}
-          tabIndex={0}
-        >
-          {part === 'problems' && problems.length > 0 && <ProblemList onShowText={showText} />}
-          {part === 'preview' && <PreviewPanel operator={operator?.id ?? null} />}
-          {part === 'output' && (
-            <OutputTools operator={operator?.id ?? ''}>
-              <TrialOutput dag={dag} operator={operator} />
-            </OutputTools>
-          )}
-          {part === 'log' && <TrialLog operator={operator} />}
-        </section>
-      )}
-    </div>
+    </>
   )
+}
+
+/** An open panel grows with its content but does not shrink, or the canvas would jump at every change of selection. */
+function keepHeight(content: HTMLElement): () => void {
+  let most = 0
+  const observer = new ResizeObserver(() => {
+    most = Math.max(most, content.getBoundingClientRect().height)
+    content.style.setProperty('--reached', `${most}px`)
+  })
+  observer.observe(content)
+  return () => observer.disconnect()
 }

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState, type CSSProperties } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useWhyNot } from '../../api/session.ts'
+import { useWhyNotInTeam } from '../../api/session.ts'
 import { useSearchChange, useSearchState } from '../../app/search.ts'
 import {
   useEditor,
@@ -23,8 +23,8 @@ import { Page } from '../../ui/page.tsx'
 import { Drawer } from './drawer.tsx'
 import styles from './editor.module.css'
 import { HeaderActions, PublishState } from './header-actions.tsx'
-import { InspectorGrip } from './inspector-grip.tsx'
 import { Notices } from './notices.tsx'
+import { PanelGrip, useChosenSize } from './panel-grip.tsx'
 import { PublishDialog } from './publish-dialog.tsx'
 import { targetNameOf } from './saved.ts'
 import { focusForm, FormSide, PaletteSide } from './side-panels.tsx'
@@ -72,19 +72,20 @@ export function EditorFrame(props: EditorFrameProps) {
 
   const [isComparing, setComparing] = useState(false)
   const [isFormAsked, setFormAsked] = useState(false)
-  const [share, setShare] = useState(35)
+  const share = useChosenSize('form')
   const form = useRef<HTMLElement>(null)
   const selected = useSelectedOperator()?.id
   useEffect(() => {
     if (selected !== undefined) form.current?.scrollTo({ top: 0 })
   }, [selected])
-  const readOnly = useWhyNot('editor') ?? (lock.isOurs ? null : t('tab.other'))
+  const refusal = useWhyNotInTeam('editor', (published ?? saved).team)
+  const readOnly = refusal ?? (lock.isOurs ? null : t('tab.other'))
   const fallbackName = saved.name ?? trials.kept.scratchName
   useEffect(() => editor.set({ fallbackName }), [editor, fallbackName])
   useValidation(editor)
   useKeys(editor)
   useSelectionInAddress(linkedRun)
-  useEffect(() => editor.set({ readOnly }), [editor, readOnly])
+  useEffect(() => editor.set({ readOnly, mayEdit: refusal === null }), [editor, readOnly, refusal])
   useEffect(() => {
     onActions({
       publish: publishing.open,
@@ -103,7 +104,7 @@ export function EditorFrame(props: EditorFrameProps) {
     <Page
       title={name ?? t('newDag')}
       isFull
-      beside={<PublishState publishing={publishing} isUnkept={kept.state === 'unkept'} />}
+      beside={<PublishState publishing={publishing} isUnkept={kept.state === 'unkept'} refusal={refusal} />}
       actions={<HeaderActions shown={shown} hasVersions={published !== null} />}
     >
       <Notices
@@ -114,12 +115,14 @@ export function EditorFrame(props: EditorFrameProps) {
       />
       <Fault error={cancel.variables === lastRun ? cancel.error : null} />
       <TrialResultsContext value={trials.results}>
-        <div className={styles['frame']} style={{ '--inspector': `${share}%` } as CSSProperties}>
+        <div className={styles['frame']} style={{ '--inspector': share && `${share}%` } as CSSProperties}>
           <div className={styles['work']}>
-            {shown !== 'text' && <PaletteSide shown={shown} />}
+            {shown !== 'text' && refusal === null && (
+              <PaletteSide shown={shown} hasResults={panel === 'output' || panel === 'log'} />
+            )}
             <EditorViews shown={shown} onReady={onReady} />
           </div>
-          <InspectorGrip share={share} onChange={setShare} />
+          <PanelGrip panel="form" />
           <FormSide
             ref={form}
             name={saved.name}

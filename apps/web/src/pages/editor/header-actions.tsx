@@ -13,7 +13,7 @@ import {
 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { CommandButton } from '../../canvas/commands/command-button.tsx'
-import { commandOf, type CommandId } from '../../canvas/commands/editor-commands.ts'
+import { commandOf, isOffered, type CommandId } from '../../canvas/commands/editor-commands.ts'
 import { useEditor, useEditorState, type Shown } from '../../canvas/editor-state.ts'
 import { showKeys } from '../../canvas/commands/keys.ts'
 import { IconButton } from '../../ui/button.tsx'
@@ -70,16 +70,18 @@ export function HeaderActions({ shown, hasVersions }: HeaderActionsProps) {
       <MenuButton
         icon={Ellipsis}
         label={t('menu')}
-        items={inMenu.map((id): MenuEntry => {
-          const { keys: [keys] = [], whyNot, run } = commandOf(id)
-          return {
-            id,
-            label: t(`command.${id}`),
-            isDisabled: (whyNot?.(state) ?? null) !== null || (id === 'versions' && !hasVersions),
-            act: () => run(editor),
-            ...(keys === undefined ? {} : { keys: showKeys(keys).join(' ') }),
-          }
-        })}
+        items={inMenu
+          .filter((id) => isOffered(commandOf(id), state))
+          .map((id): MenuEntry => {
+            const { keys: [keys] = [], whyNot, run } = commandOf(id)
+            return {
+              id,
+              label: t(`command.${id}`),
+              isDisabled: (whyNot?.(state) ?? null) !== null || (id === 'versions' && !hasVersions),
+              act: () => run(editor),
+              ...(keys === undefined ? {} : { keys: showKeys(keys).join(' ') }),
+            }
+          })}
       />
       <div className={styles['main']}>
         <CommandButton id="run" icon={Play} />
@@ -93,12 +95,14 @@ export interface PublishStateProps {
   readonly publishing: Publishing
   /** The browser cannot store the draft. */
   readonly isUnkept: boolean
+  /** Why this person cannot change the DAG. */
+  readonly refusal: string | null
 }
 
 const tones = { published: 'good', none: 'idle', other: 'warn', draft: 'warn', unkept: 'bad' } as const
 
 /** Says whether the open text is the published one, and links to the DAG's page. */
-export function PublishState({ publishing: { saved, published }, isUnkept }: PublishStateProps) {
+export function PublishState({ publishing: { saved, published }, isUnkept, refusal }: PublishStateProps) {
   const { t } = useTranslation('editor')
   const state = useEditorState(({ typedText: text }) => {
     if (text === published?.text) return 'published'
@@ -116,6 +120,7 @@ export function PublishState({ publishing: { saved, published }, isUnkept }: Pub
           {t('draft.runs')}
         </Link>
       )}
+      {refusal !== null && <span className="hint">{refusal}</span>}
     </>
   )
 }

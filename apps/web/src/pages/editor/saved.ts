@@ -5,7 +5,10 @@ import { api } from '../../api/client.ts'
 import { objectIn } from '../../document/json.ts'
 
 /** A version of a DAG that the server has stored. */
-export interface Saved extends Pick<DagView, 'former_names' | 'project' | 'source_file' | 'archived'> {
+export interface Saved extends Pick<
+  DagView,
+  'former_names' | 'project' | 'source_file' | 'archived' | 'team'
+> {
   /** Null for a new document. */
   readonly id: string | null
   readonly name: string | null
@@ -32,6 +35,7 @@ export const savedOf = ({ id, name, version, source, document, ...dag }: DagView
   project: dag.project,
   source_file: dag.source_file,
   archived: dag.archived,
+  team: dag.team,
 })
 
 /** These keys may stand at the top of a document or below `dag`. */

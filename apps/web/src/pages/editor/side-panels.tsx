@@ -16,8 +16,8 @@ function onResize(listener: () => void): () => void {
   return () => window.removeEventListener('resize', listener)
 }
 
-/** The palette starts open on a wide screen, and for an empty document if there is room. */
-export function PaletteSide({ shown }: { readonly shown: Shown }) {
+/** The palette opens by itself on a wide screen, and for an empty document until its results need the room. */
+export function PaletteSide({ shown, hasResults }: { readonly shown: Shown; readonly hasResults: boolean }) {
   const { t } = useTranslation('editor')
   const editor = useEditor()
   const algorithms = useAlgorithms()
@@ -25,7 +25,7 @@ export function PaletteSide({ shown }: { readonly shown: Shown }) {
   const [wasEmpty] = useState(() => editor.store.getState().document.operators.size === 0)
   const hasRoom = useSyncExternalStore(
     onResize,
-    () => window.innerWidth >= (wasEmpty && shown !== 'split' ? 1_200 : 1_600),
+    () => window.innerWidth >= (wasEmpty && !hasResults && shown !== 'split' ? 1_200 : 1_600),
   )
   const isOpen = wish ?? hasRoom
   const whyNot = useEditorState((state) => state.readOnly ?? (state.fault === null ? null : t('why.broken')))
