@@ -35,10 +35,11 @@ async function signIn(reader: Reader, { server, token, folder, look }: Tutorial)
     return stdout.trim()
   }
   await celeriac('init', 'credit', folder, '--data-only')
+  // A reader whose link has expired is told how to get another.
   await page.goto(server)
   await (await reader.find('form', 'Sign in')).getByText('celeriac console').waitFor()
-  await look('sign-in')
-  // In the same tab only the fragment changes, so the page does not load again.
+  await look()
+  // The start prints such a link only on a terminal. In the same tab, only the fragment changes.
   await page.goto(await celeriac('console'))
   await reader.find('heading', 'Home')
   await look()
@@ -117,6 +118,7 @@ async function addDeployment(reader: Reader, { look }: Tutorial): Promise<void> 
   await look('plus')
   await reader.pick('option', 'Deploy model', reader.dialog)
   await reader.fill('Model name', 'risk')
+  await reader.find('button', 'Operators')
   await reader.page.getByRole('button', { name: 'No problems' }).waitFor()
   await look()
 }
@@ -126,6 +128,7 @@ async function publishAndRun(reader: Reader, { look }: Tutorial): Promise<void> 
   await reader.press('Publish')
   await reader.fill('Name', 'credit-risk', dialog)
   await dialog.getByText('This publishes v1.').waitFor()
+  assert.equal(await dialog.locator('details[open]').count(), 0)
   await look()
   await reader.confirm('Publish')
   await page.getByText('published as v1').waitFor()
