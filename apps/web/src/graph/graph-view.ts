@@ -13,7 +13,7 @@ const legibleScale = legiblePixels / textSizes.usual
 /** Kept free around what is brought into view. */
 const margin = 18
 /** Further screen pixels, which keep an operator's outputs clear of the edge and of the link in the corner. */
-const buttonRoom = { x: 56, y: 14 }
+const buttonRoom = { x: 52, y: 14 }
 /** Screen pixels around a fitted graph. Detours and the controls of the canvas need the room at the sides. */
 const padding = { x: 56, y: 16 }
 

@@ -10,6 +10,7 @@ import { Fault, Note } from '../../ui/fault.tsx'
 import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Stack } from '../../ui/page.tsx'
+import styles from './editor.module.css'
 import { Conflicts, NewerVersions } from './merge-review.tsx'
 import { SourceNote } from './notices.tsx'
 import { PublishEffects } from './publish-effects.tsx'
@@ -188,7 +189,7 @@ export function PublishDialog({ publishing, candidate, onNamed }: PublishDialogP
                     />
                   )}
                 </Loaded>
-                <details open={isOver || newer !== null}>
+                <details className={styles['changes']} open={isOver || newer !== null}>
                   <summary>
                     {current === null ? t('publish.first') : t('compare.withOpen', { version })}
                   </summary>
