@@ -25,8 +25,10 @@ const contentTypes = {
 
 export const exportTypes: readonly string[] = Object.values(contentTypes)
 
+export const maxExportNameLength = 60
+
 export function nameExport(name: string, format: ExportFormat): string {
-  const stem = Array.from(name.replaceAll(/[^\p{L}\p{M}\p{N} ._-]|^\./gu, '_')).slice(0, 60)
+  const stem = Array.from(name.replaceAll(/[^\p{L}\p{M}\p{N} ._-]|^\./gu, '_')).slice(0, maxExportNameLength)
   return `${stem.join('') || 'table'}.${format === 'spreadsheet' ? 'csv' : format}`
 }
 

@@ -1,11 +1,20 @@
 /** The download of a Table output. A stored file is sent as it is, and a worker writes any other. */
 import { artifactFile, isStoreFailure, unlessUnreadable } from '@celeriac/artifacts'
 import type { ExportFormat, TableExportQuery } from '@celeriac/contracts'
-import { AppError, type ArtifactRef } from '@celeriac/core'
+import { AppError, type ArtifactRef, type Store } from '@celeriac/core'
 import { forSpreadsheets, isDecoderLimit, joinParquet, tableParts } from '@celeriac/tabular'
-import { exportTable, materializeView, openOutputTable, type MaterializeDeps } from '@celeriac/workflows'
+import {
+  exportTable,
+  materializeView,
+  openOutputTable,
+  runNotFound,
+  runView,
+  type MaterializeDeps,
+} from '@celeriac/workflows'
+import { attachment } from '../http/attachment.ts'
 import type { RouteAnswer } from '../http/route.ts'
 import { nameExport, sendExport } from '../http/table-answers.ts'
+import { nameDownload } from './download-name.ts'
 
 type Selection = Omit<TableExportQuery, 'format'>
 type Place = { readonly run_id: string; readonly operator_id: string; readonly port: number }
@@ -25,20 +34,24 @@ export async function prepareDownload(
   table: ArtifactRef,
   { format, ...selection }: Selection & { readonly format: ExportFormat | 'frame' },
   place: Place,
-  deps: MaterializeDeps,
+  deps: MaterializeDeps & { readonly store: Store },
 ): Promise<Download> {
-  if (format === 'frame') return openStored(table, format, place, deps)
+  if (format === 'frame') return openStored(table, format, `${place.run_id}-${place.port}.frame`, place, deps)
+  const run = await deps.store.findRunOutline(place.run_id)
+  if (run === null) throw runNotFound(place.run_id)
+  const name = nameDownload(runView(run, []), place.operator_id, place.port)
+  const fileName = nameExport(name, format)
   const findCsv = () => unlessUnreadable(artifactFile(table.uri, stored.csv.file, deps.artifacts), null)
   if (format !== 'xlsx' && isWholeTable(selection) && (format === 'parquet' || (await findCsv())))
-    return openStored(table, format, place, deps)
+    return openStored(table, format, fileName, place, deps)
   const file = await exportTable(await openOutputTable(table, deps.artifacts), { format, ...selection }, deps)
-  const name = `${place.operator_id}-${place.port}-${place.run_id.slice(-8)}`
-  return { fileName: nameExport(name, format), answer: sendExport(file, name, format) }
+  return { fileName, answer: sendExport(file, name, format) }
 }
 
 async function openStored(
   { uri }: ArtifactRef,
   format: keyof typeof stored | 'spreadsheet',
+  fileName: string,
   place: Place,
   deps: MaterializeDeps,
 ): Promise<Download> {
@@ -50,11 +63,10 @@ async function openStored(
       format === 'parquet'
         ? await joinParquet(await tableParts(uri, deps.artifacts))
         : await artifactFile(uri, file, deps.artifacts)
-    const fileName = `${place.run_id}-${place.port}.${isForPeople ? 'csv' : format}`
     const headers = {
       'content-type': type,
       ...(isForPeople ? {} : { 'content-length': String(bytes) }),
-      'content-disposition': `attachment; filename="${fileName}"`,
+      'content-disposition': attachment(fileName),
       // A browser must treat this response as data, never as a page.
       'x-content-type-options': 'nosniff',
     }
