@@ -55,6 +55,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
     reads: 'task',
     summary: 'Returns a call with its attempts, tracebacks, durable steps and relatives.',
     access: 'viewer',
+    showsOwner: ({ queue }) => [queue === null ? undefined : 'queue', queue],
     params: taskParams,
     answers: { 200: { description: 'The call', schema: taskCallSchema } },
     errors: ['NOT_FOUND_TASK', 'CONFLICT_HISTORY_OFF'],

@@ -9,6 +9,7 @@ import {
   textSchema,
 } from './common.ts'
 import { named } from './schema-registry.ts'
+import { ownerField } from './teams.ts'
 
 const name = textSchema(255)
 const time = z.iso.datetime({ offset: true })
@@ -97,6 +98,7 @@ export type TaskCallStepView = z.output<typeof taskCallStepSchema>
 export const taskCallSchema = named(
   'TaskCall',
   taskCallSummarySchema.extend({
+    team: ownerField,
     args_json: z
       .string()
       .nullable()
