@@ -9,6 +9,7 @@ export interface Look {
   readonly language?: 'en' | 'zh'
   readonly theme?: 'light' | 'dark'
   readonly width?: number
+  readonly height?: number
 }
 
 export interface ConsoleOptions {
@@ -68,9 +69,9 @@ export class Console {
     browser: Browser,
     { server, token, look = {}, host, scanned }: ConsoleOptions,
   ): Promise<Console> {
-    const { language = 'en', theme = 'light', width = 1_280 } = look
+    const { language = 'en', theme = 'light', width = 1_280, height = 800 } = look
     const context = await browser.newContext({
-      viewport: { width, height: 800 },
+      viewport: { width, height },
       acceptDownloads: true,
       // A colour that is half-way through a transition would be a finding of axe-core.
       reducedMotion: 'reduce',

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { roundFigures } from '../src/encoding/round-figures.ts'
 
-test('computed figures are rounded and marked', () => {
+test('computed figures are rounded', () => {
   expect(roundFigures('AUC 0.9166666666666666, gain -0.000123456789012, sum 12345.670000000002.')).toBe(
-    'AUC ≈0.9167, gain ≈-0.0001235, sum ≈12345.67.',
+    'AUC 0.9167, gain -0.0001235, sum 12345.67.',
   )
 })
 

@@ -53,7 +53,7 @@ test('a click on an approval that a colleague has decided approves no other run'
   await page.getByText(`Approved by ${by}: Checked.`).waitFor()
   expect(await approve.nth(1).boundingBox()).toEqual(second)
   const card = page.locator('section', { hasText: 'region = south' })
-  await card.getByText('The AUC is ≈0.9167. Pay?').waitFor()
+  await card.getByText('The AUC is 0.9167. Pay?').waitFor()
   expect((await inProcessCli(platform, 'approvals')).stdout).toContain('region="south"')
   await button(card, 'Reject').click()
   await card.getByText('Rejected by console').waitFor()

@@ -43,7 +43,7 @@ test('the console shows the figures of matplotlib, PIL and plotly', async () => 
   const browser = await startBrowser()
   onTestFinished(() => browser.close())
   const user = await Console.open(browser, { ...access, look: { language: 'zh', theme: 'dark' } })
-  const page = await user.goto(`/runs/${id}?operator=draw`)
+  const page = await user.goto(`/runs/${id}?operator=draw&view=overview`)
   for (const name of [
     'squares.svg',
     'roc.png',

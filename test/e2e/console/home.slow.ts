@@ -59,6 +59,7 @@ const register = (name: string, operator: object, top: object = {}) => {
   return platform.api.json('POST', '/api/v1/dags', document, 'application/yaml')
 }
 const causes = (page: Page) => page.getByRole('list', { name: 'Needs attention' }).getByRole('listitem')
+const results = (page: Page) => page.getByRole('list', { name: 'Latest results' }).getByRole('listitem')
 const untilKinds = (kinds: readonly string[]) =>
   expect
     .poll(async () => (await platform.api.json('GET', '/api/v1/attention')).items.map(({ kind }) => kind))
@@ -74,7 +75,8 @@ test('an empty installation shows first steps, and never claims that all is well
   const page = await console.goto('/')
   await page.getByRole('link', { name: /Build a DAG/ }).waitFor()
   const well = page.getByText('Nothing needs your attention.')
-  await well.waitFor()
+  await page.waitForResponse('**/api/v1/attention*')
+  expect(await page.getByRole('heading', { level: 2 }).allInnerTexts()).toEqual(['Get started'])
   expect(await console.findings()).toEqual([])
   await page.route('**/api/v1/attention*', (route) => route.abort())
   await page.getByText('The server is not responding.').waitFor()
@@ -258,6 +260,67 @@ test('a weekly schedule is made without cron, and Home reports that its file has
   await console.goto('/schedules?schedule=mondays')
   await page.getByRole('region', { name: 'Past times' }).getByText('suspicious result').waitFor()
   await console.goto('/')
+  const result = results(page).filter({ hasText: 'weekly' })
+  await result.getByText('has warnings').waitFor()
+  const [file] = await Promise.all([
+    page.waitForEvent('download'),
+    result.getByRole('button', { name: 'Download' }).click(),
+  ])
+  expect(file.suggestedFilename()).toMatch(/^weekly-\d{4}-\d\d-\d\d\.xlsx$/)
+  expect(await console.findings()).toEqual([])
   await causes(page).getByRole('link', { name: 'Check the result' }).click()
   await page.getByRole('button', { name: /^step: data set "orders" is the same/ }).waitFor()
+})
+
+test('a failure replaces the latest result and shows its upstream warning, and another team gets no buttons', async () => {
+  const dag = {
+    operator_rels: { read: ['large'] },
+    operator_details: {
+      read: { algo_name: 'read_file', params: { dataset: 'amounts' } },
+      large: { algo_name: 'filter', params: { expression: 'amount > 1' } },
+    },
+  }
+  const upload = (query: string, last: string) =>
+    platform.api.json(
+      'POST',
+      `/api/v1/datasets?id=9&name=amounts${query}`,
+      `amount\n${'1\n2\n'.repeat(10)}${last}\n`,
+      'text/csv',
+    )
+  const trigger = async (state: 'succeeded' | 'failed') =>
+    platform.api.waitFor((await call('POST', 'schedules/large/trigger')).run_id, [state])
+  await upload('', '3')
+  await platform.api.json(
+    'POST',
+    '/api/v1/dags',
+    JSON.stringify({ name: 'large', schedule: '0 7 1 1 *', dag }),
+    'application/yaml',
+  )
+  await trigger('succeeded')
+  await upload('&replace=true', '?')
+  const { id } = await trigger('failed')
+  await call('PUT', 'teams/risk')
+  await call('POST', 'teams/risk/moves', { objects: [{ kind: 'dag', name: 'large' }] })
+  const user = { username: 'outsider', password: 'a long enough password' }
+  await call('POST', 'users', { ...user, role: 'editor' })
+  const console = await open({}, (await call('POST', 'auth/login', user)).token)
+  const page = await console.goto('/')
+  const warning = /^Earlier, read warned: .*"amount"/
+  const [cause, result] = [causes, results].map((list) => list(page).filter({ hasText: 'large' }))
+  await cause.getByText(warning).waitFor()
+  await result.getByText('failed').waitFor()
+  expect(await cause.or(result).getByRole('button').count()).toBe(0)
+  const changes = page.getByRole('button', {
+    name: /^(Run|Run again|Rerun .*|Skip|Tags and note|Backfill|Pause)$/,
+  })
+  for (const [path, text] of [
+    [`/runs/${id}`, warning],
+    ['/dags/large/runs', 'Legend and keys'],
+  ] as const) {
+    await console.goto(path)
+    await page.getByText(text).waitFor()
+    await page.getByText('Team risk').waitFor()
+    expect(await changes.allInnerTexts()).toEqual([])
+    expect(await console.findings()).toEqual([])
+  }
 })

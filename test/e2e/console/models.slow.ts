@@ -102,7 +102,11 @@ test('a drifted model is replaced by one that needs another column, with a warni
   await page.getByRole('link', { name: 'See the drift' }).click()
   await page.getByText('shifted').first().waitFor()
 
-  await page.getByRole('button', { name: 'Version 2' }).click()
+  await page.getByRole('tab', { name: 'Versions' }).click()
+  const choose = async (name: string) => {
+    await page.getByRole('button', { name: 'More actions' }).click()
+    await page.getByRole('menuitem', { name }).click()
+  }
   const dialog = page.getByRole('dialog')
   const untilWarned = () => dialog.getByRole('row', { name: 'debt new input (number) 422' }).waitFor()
   await page.getByRole('button', { name: 'Canary and shadow' }).click()
@@ -110,7 +114,8 @@ test('a drifted model is replaced by one that needs another column, with a warni
   await page.getByRole('option', { name: /Version 2/ }).click()
   await untilWarned()
   await dialog.getByRole('button', { name: 'Cancel' }).click()
-  await page.getByRole('button', { name: 'Set alias' }).click()
+  await page.getByRole('button', { name: 'Version 2' }).click()
+  await choose('Set alias')
   await dialog.getByRole('textbox', { name: 'Alias' }).fill('champion')
   await dialog.getByText('The alias moves here from version 1.').waitFor()
   await untilWarned()
@@ -123,7 +128,7 @@ test('a drifted model is replaced by one that needs another column, with a warni
   await expect.poll(async () => (await predict(1)).status).toBe(422)
 
   await page.getByText('Version 2 is serving').waitFor()
-  await page.getByRole('button', { name: 'Roll back' }).click()
+  await choose('Roll back')
   const back = page.getByRole('dialog', { name: 'Roll back loans to version 1' })
   await back.getByRole('row', { name: 'debt no longer read accepted' }).waitFor()
   await back.getByRole('row', { name: /^Accuracy .* worse$/ }).waitFor()

@@ -55,7 +55,7 @@ test('the 16 failed days among 54 are found and rerun in three clicks', () => re
 test('a run is followed on its graph to its end; then its log, rows and charts are there', () =>
   followRun(scene, creditRows))
 
-test('what failed is a click away with its error and log, and is run again from there', () =>
+test('a failed run opens on its error, has its log a click away, and is run again from there', () =>
   rerunFailure(scene))
 
 test('markup in logs, names, columns and cells stays text', () => showMarkupInRun(scene))

@@ -155,6 +155,7 @@ test('under another name of the host and without HTTPS, runs open and texts are 
   const page = await console.goto('/runs')
   expect(await page.evaluate('isSecureContext')).toBe(false)
   await page.getByRole('link', { name: 'elsewhere' }).click()
+  await page.getByText('Id of the run').click()
   await page.getByRole('button', { name: 'Copy the id' }).click()
   await page.getByRole('tab', { name: 'List' }).click()
   const field = page.getByRole('searchbox', { name: 'Find by name, id, algorithm or state' })

@@ -45,7 +45,7 @@ test('the example resumes on another worker, and ends equal to an uninterrupted 
   const hold = 'import os, signal; os.environ.get("HOLD_AT") == str(epoch) and signal.pause(); '
   const example = await readFile(join(examples, 'resumable_network.py'), 'utf8')
   const id = await start(platform, 'held.py', example.replace('np.savez(', `${hold}np.savez(`))
-  const page = await user.goto(`/runs/${id}?operator=train`)
+  const page = await user.goto(`/runs/${id}?operator=train&view=overview`)
   await page.getByRole('img', { name: /^loss: .* at iteration 12$/ }).waitFor()
   await platform.workers[0]!.stop('SIGKILL')
   await platform.startWorker(1)

@@ -1,3 +1,4 @@
+import { createContext, useContext } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from './client.ts'
 import { keyOf, useRead } from './queries.ts'
@@ -35,3 +36,13 @@ export function useWhyNotByTeam(role: Role): (team: string | undefined) => strin
 
 export const useWhyNotInTeam = (role: Role, team: string | undefined): string | null =>
   useWhyNotByTeam(role)(team)
+
+/** The team that owns the subject of the page. It is undefined while there is one team. */
+export const OwnerContext = createContext<string | undefined>(undefined)
+
+/** Whether the person cannot edit in this team, by default the owner of the page. Such a team's buttons are hidden. */
+export function useIsOtherTeam(team?: string): boolean {
+  const ofPage = useContext(OwnerContext)
+  const owner = team ?? ofPage
+  return useWhyNotInTeam('editor', owner) !== null && owner !== undefined
+}

@@ -1,9 +1,9 @@
 /** The team menu, and the owners in lists. Nothing of this shows while there is one team. */
 import { Users } from 'lucide-react'
-import { useEffect } from 'react'
+import { useEffect, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { actForTeam, requests } from '../api/client.ts'
-import { useSession } from '../api/session.ts'
+import { useIsOtherTeam, useSession } from '../api/session.ts'
 import { MenuButton } from '../ui/menu.tsx'
 import type { Column } from '../ui/table.tsx'
 import styles from './navigation.module.css'
@@ -53,9 +53,8 @@ export function useDagTeam(
   return useRead(requests.getDagVersion(dag?.id ?? '-', dag?.version ?? 1), { isOff }).data?.team
 }
 
-export function DagOwner({ dag, version }: { readonly dag: string; readonly version: number }) {
-  return <Owner team={useDagTeam({ id: dag, version })} />
-}
+export const ForEditors = ({ team, children }: Owned & { readonly children: ReactNode }) =>
+  useIsOtherTeam(team) ? null : children
 
 const TeamTitle = () => useTranslation().t('team.title')
 

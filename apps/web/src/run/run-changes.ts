@@ -1,5 +1,5 @@
 import type { OperatorTaskView, RunEventView, RunView } from '@celeriac/contracts/http'
-import { engineExecutor } from '@celeriac/core'
+import { engineExecutor, listResultTables } from '@celeriac/core'
 
 export type OperatorState = OperatorTaskView['state']
 
@@ -61,4 +61,35 @@ export function countStates(operators: readonly Pick<OperatorTaskView, 'state'>[
   const counts: Partial<Record<OperatorState, number>> = {}
   for (const { state } of operators) counts[state] = (counts[state] ?? 0) + 1
   return counts
+}
+
+/** Only admins may read the outputs of a sensitive operator. */
+export const hasOpenOutputs = ({ state, outputs, sensitive }: OperatorTaskView): boolean =>
+  state === 'succeeded' && sensitive !== 'all' && Object.keys(outputs).length > 0
+
+/** Finds the operator that a finished run opens on: its first failure, its last result table, or its last report or model. */
+export function findOutcome(run: RunView): OperatorTaskView | undefined {
+  if (run.state !== 'succeeded') return run.state === 'failed' ? findFirstFailure(run) : undefined
+  const described = run.operators.filter(({ outputs }) =>
+    Object.values(outputs).some(({ type }) => ['Report', 'Model', 'Files'].includes(type)),
+  )
+  const tables = listResultTables(run.operators).map(({ operator }) => operator)
+  return [...described, ...tables].findLast(hasOpenOutputs)
+}
+
+/** Finds the upstream warning that best explains a failure: the nearest whose quoted names occur in the error, or else the nearest. */
+export function findUpstreamWarning({ operators }: RunView, failedId: string) {
+  const byId = new Map(operators.map((operator) => [operator.id, operator]))
+  const failed = byId.get(failedId)
+  // A set also visits the members that are added during the loop.
+  const upstream = new Set(failed?.upstream)
+  for (const id of upstream) for (const next of byId.get(id)?.upstream ?? []) upstream.add(next)
+  const found = [...upstream].flatMap((id) =>
+    (byId.get(id)?.warnings ?? []).map((warning) => ({ id, warning })),
+  )
+  const isInError = (name: string): boolean =>
+    name.length > 1 && failed?.error?.message.includes(name) === true
+  const isRelated = (text: string): boolean =>
+    text.split('"').some((part, at) => at % 2 === 1 && isInError(part))
+  return found.find(({ warning }) => isRelated(warning.message)) ?? found[0]
 }

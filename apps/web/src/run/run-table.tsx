@@ -18,7 +18,7 @@ import { runKeyOf } from './run-selection.ts'
 import styles from './run-table.module.css'
 import { StartedBy } from './started-by.tsx'
 import { StateCounts } from './state-counts.tsx'
-import { teamColumn } from '../app/teams.tsx'
+import { ForEditors, teamColumn } from '../app/teams.tsx'
 import { labelVersion } from './version-label.ts'
 
 export interface RunTableProps {
@@ -88,25 +88,28 @@ export function RunTable({ label, runs, empty, selection, isShort = false }: Run
             title: <span className="unseen">{t('column.actions')}</span>,
             width: '48px',
             isOptional: true,
-            cell: ({ id, state, dag_name: name }) =>
-              isFinalRun(state)
-                ? state !== 'succeeded' && (
-                    <IconButton
-                      icon={RotateCw}
-                      whyNot={whyNot}
-                      onPress={() => again.open({ runId: id })}
-                      label={t('again.title', { name })}
-                    />
-                  )
-                : state !== 'cancelling' && (
-                    <IconButton
-                      icon={Ban}
-                      label={t('list.cancel', { name })}
-                      whyNot={whyNot}
-                      isDisabled={cancel.isPending}
-                      onPress={() => cancel.mutate(id)}
-                    />
-                  ),
+            cell: ({ id, state, dag_name: name, team }) => (
+              <ForEditors team={team}>
+                {isFinalRun(state)
+                  ? state !== 'succeeded' && (
+                      <IconButton
+                        icon={RotateCw}
+                        whyNot={whyNot}
+                        onPress={() => again.open({ runId: id })}
+                        label={t('again.title', { name })}
+                      />
+                    )
+                  : state !== 'cancelling' && (
+                      <IconButton
+                        icon={Ban}
+                        label={t('list.cancel', { name })}
+                        whyNot={whyNot}
+                        isDisabled={cancel.isPending}
+                        onPress={() => cancel.mutate(id)}
+                      />
+                    )}
+              </ForEditors>
+            ),
           },
         ]}
       />

@@ -23,5 +23,5 @@ export const testsByKind = {
 /** Rounds only the long fractions that arithmetic leaves. Ids, amounts and coordinates keep their digits. */
 export function formatCell(value: unknown): string {
   if (typeof value !== 'number' || !/\.\d{10}/.test(String(value))) return valueText(value)
-  return `≈${Math.abs(value) < 1 ? value.toPrecision(6) : value.toFixed(6)}`
+  return Math.abs(value) < 1 ? value.toPrecision(6) : value.toFixed(6)
 }

@@ -5,13 +5,12 @@ import { Header, Menu, MenuItem, MenuSection, MenuTrigger, Popover } from 'react
 import { useTranslation } from 'react-i18next'
 import { Button } from '../ui/button.tsx'
 import { Fault } from '../ui/fault.tsx'
-import type { RowSelection, TableSource } from './table-source.ts'
+import { saveFile } from '../ui/link-button.tsx'
+import { mostExcelRows, type RowSelection, type TableSource } from './table-source.ts'
 import type { TableRows } from './use-table-rows.ts'
 import styles from './viewer.module.css'
 
 const formats = ['xlsx', 'spreadsheet', 'csv', 'parquet'] as const
-/** The header takes one of a sheet's 1,048,576 rows. */
-const mostExcelRows = 1_048_575
 
 interface Export {
   readonly query: RowSelection & { readonly format: ExportFormat }
@@ -25,12 +24,7 @@ export function useDownload(source: TableSource, { selection }: TableRows) {
   const asked = latest?.variables as Export | undefined
   const { mutate } = useMutation({
     mutationKey,
-    async mutationFn({ query, stop }: Export) {
-      const link = document.createElement('a')
-      link.href = await source.prepareFile(query, stop.signal)
-      link.download = ''
-      link.click()
-    },
+    mutationFn: async ({ query, stop }: Export) => saveFile(await source.prepareFile(query, stop.signal)),
   })
   return {
     isPending: latest?.status === 'pending',

@@ -7,6 +7,7 @@ import { Fault } from '../ui/fault.tsx'
 import { Table } from '../ui/table.tsx'
 import { cellKindOf, formatCell } from './cells.ts'
 import { ColumnToolsContext, putLeadingFirst } from './column-tools.ts'
+import { putScoresFirst } from './scores-first.ts'
 import type { TableSource } from './table-source.ts'
 import { useTypeName } from './type-names.ts'
 import { pageRows, type TableRows } from './use-table-rows.ts'
@@ -15,10 +16,9 @@ import styles from './viewer.module.css'
 interface RowGridProps {
   readonly source: TableSource
   readonly rows: TableRows
-  readonly leading?: RegExp | undefined
 }
 
-export function RowGrid({ source, rows, leading }: RowGridProps) {
+export function RowGrid({ source, rows }: RowGridProps) {
   const { t } = useTranslation('table')
   const { page, sort, change } = rows
   const frame = useRef<HTMLDivElement>(null)
@@ -44,10 +44,6 @@ export function RowGrid({ source, rows, leading }: RowGridProps) {
         <span title={valueText(cells[index])}>{formatCell(cells[index])}</span>
       ),
   }))
-  const first = Math.max(
-    0,
-    columns.findIndex(({ sortKey }) => leading?.test(sortKey)),
-  )
   const cycleSort = (column: string): void =>
     change({
       sort: sort?.column !== column ? { column } : sort.descending ? null : { column, descending: true },
@@ -62,7 +58,7 @@ export function RowGrid({ source, rows, leading }: RowGridProps) {
             label={t('rows')}
             rows={page.rows}
             empty={t(source.total === 0 ? 'noRows' : 'noMatches')}
-            columns={putLeadingFirst([...columns.slice(first), ...columns.slice(0, first)], tools)}
+            columns={putLeadingFirst(putScoresFirst(columns, page.rows), tools)}
             sort={sort && { key: sort.column, isDescending: sort.descending === true }}
             onSort={({ key }) => cycleSort(key)}
           />

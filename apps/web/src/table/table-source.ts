@@ -9,6 +9,9 @@ import type {
 import { api, requests } from '../api/client.ts'
 import type { Sidecar } from '../report/sidecar.ts'
 
+/** The header takes one of a sheet's 1,048,576 rows. */
+export const mostExcelRows = 1_048_575
+
 export interface TableColumn {
   readonly name: string
   readonly type: string

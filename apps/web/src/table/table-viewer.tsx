@@ -21,14 +21,12 @@ export interface TableViewerProps {
   readonly tabKey?: string
   /** Tabs after the rows and the chart. The filters do not apply to them. */
   readonly moreTabs?: TabsProps<string>['tabs']
-  /** The columns are shown starting from the first that matches. */
-  readonly leading?: RegExp
 }
 
 /** Pages, sorts, filters, charts and downloads any table. Another table starts without the choices made for this one. */
 export const TableViewer = (props: TableViewerProps) => <Viewer key={props.source.key} {...props} />
 
-function Viewer({ source, tabKey = 'part', moreTabs = [], leading }: TableViewerProps) {
+function Viewer({ source, tabKey = 'part', moreTabs = [] }: TableViewerProps) {
   const { t } = useTranslation('table')
   const { columns } = source
   const [asked, setTab] = useSearchState<string>(tabKey, 'rows')
@@ -51,7 +49,7 @@ function Viewer({ source, tabKey = 'part', moreTabs = [], leading }: TableViewer
       content: () => (
         <>
           <Chips rows={rows} />
-          <RowGrid source={source} rows={rows} leading={leading} />
+          <RowGrid source={source} rows={rows} />
         </>
       ),
     },

@@ -1,7 +1,7 @@
 import type { LucideIcon } from 'lucide-react'
-import { useRef, useState, type ReactNode } from 'react'
+import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { useChange, type Resource } from '../api/queries.ts'
-import { useWhyNot, type Role } from '../api/session.ts'
+import { useIsOtherTeam, useWhyNot, type Role } from '../api/session.ts'
 import { Button, IconButton } from './button.tsx'
 import { Dialog } from './dialog.tsx'
 import { Fault } from './fault.tsx'
@@ -29,6 +29,8 @@ export interface ActButtonProps {
   readonly children?: ReactNode
   /** What was typed is not ready to be sent. */
   readonly isIncomplete?: boolean
+  /** If it is given, a menu opens the question, and no button is drawn. */
+  readonly isOpen?: boolean
   readonly onOpen?: () => void
   readonly onClose?: () => void
   /** It is shown while the request is under way. */
@@ -38,11 +40,16 @@ export interface ActButtonProps {
 /** A button that says what it will do before it does it. */
 export function ActButton({ act, changes, role = 'editor', ...props }: ActButtonProps) {
   const { label, icon, title, meaning, whyNot, isDangerous = false, isShort = false } = props
-  const [isOpen, setOpen] = useState(false)
+  const [isAsked, setOpen] = useState(false)
+  const isOpen = props.isOpen ?? isAsked
+  const isHidden = useIsOtherTeam() || props.isOpen !== undefined
   const change = useChange(() => act(), changes)
   const reason = useWhyNot(role) ?? whyNot
   // `isPending` renders too late for a quick second click, and is reset while the dialog is still closing.
   const isSent = useRef(false)
+  useEffect(() => {
+    if (isOpen) isSent.current = false
+  }, [isOpen])
   const send = (): void => {
     if (isSent.current) return
     isSent.current = true
@@ -54,7 +61,6 @@ export function ActButton({ act, changes, role = 'editor', ...props }: ActButton
     })
   }
   const open = (): void => {
-    isSent.current = false
     props.onOpen?.()
     setOpen(true)
   }
@@ -65,7 +71,7 @@ export function ActButton({ act, changes, role = 'editor', ...props }: ActButton
   }
   return (
     <>
-      {isShort ? (
+      {isHidden ? null : isShort ? (
         <IconButton icon={icon} label={title} whyNot={reason} onPress={open} />
       ) : (
         <Button icon={icon} whyNot={reason} onPress={open}>

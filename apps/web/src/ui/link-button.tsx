@@ -29,3 +29,7 @@ export const DownloadLink = ({ href, children }: { readonly href: string; readon
     {children}
   </a>
 )
+
+export function saveFile(href: string): void {
+  Object.assign(document.createElement('a'), { href, download: '' }).click()
+}

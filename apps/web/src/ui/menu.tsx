@@ -8,6 +8,7 @@ export interface MenuEntry {
   readonly label: string
   readonly act: () => void
   readonly isDisabled?: boolean
+  readonly isHidden?: boolean
   /** A key that does the same. */
   readonly keys?: string
 }
@@ -29,12 +30,14 @@ export function MenuButton({ icon, label, items }: MenuButtonProps) {
           disabledKeys={items.filter(({ isDisabled }) => isDisabled).map(({ id }) => id)}
           onAction={(key) => items.find(({ id }) => id === key)?.act()}
         >
-          {items.map(({ id, label: text, keys }) => (
-            <MenuItem key={id} id={id} textValue={text} className={styles['option'] ?? ''}>
-              {text}
-              {keys !== undefined && <small>{keys}</small>}
-            </MenuItem>
-          ))}
+          {items
+            .filter(({ isHidden }) => isHidden !== true)
+            .map(({ id, label: text, keys }) => (
+              <MenuItem key={id} id={id} textValue={text} className={styles['option'] ?? ''}>
+                {text}
+                {keys !== undefined && <small>{keys}</small>}
+              </MenuItem>
+            ))}
         </Menu>
       </Popover>
     </MenuTrigger>

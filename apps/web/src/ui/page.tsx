@@ -1,4 +1,5 @@
 import { useEffect, type ReactNode } from 'react'
+import { OwnerContext } from '../api/session.ts'
 import styles from './page.module.css'
 import type { Tone } from './state.tsx'
 
@@ -7,24 +8,28 @@ export interface PageProps {
   /** Beside the title: state, version. */
   readonly beside?: ReactNode
   readonly actions?: ReactNode
+  /** The owner of the page's subject. */
+  readonly team?: string | undefined
   /** Fills the window, without a margin: canvases. */
   readonly isFull?: boolean
   readonly children: ReactNode
 }
 
-export function Page({ title, beside, actions, isFull = false, children }: PageProps) {
+export function Page({ title, beside, actions, team, isFull = false, children }: PageProps) {
   useEffect(() => {
     document.title = `${title} · Celeriac`
   }, [title])
   return (
-    <div className={styles['page']} data-full={isFull || undefined}>
-      <header className={styles['header']}>
-        <h1>{title}</h1>
-        {beside}
-        {actions !== undefined && <div className={styles['actions']}>{actions}</div>}
-      </header>
-      <div className={styles['content']}>{children}</div>
-    </div>
+    <OwnerContext value={team}>
+      <div className={styles['page']} data-full={isFull || undefined}>
+        <header className={styles['header']}>
+          <h1>{title}</h1>
+          {beside}
+          {actions !== undefined && <div className={styles['actions']}>{actions}</div>}
+        </header>
+        <div className={styles['content']}>{children}</div>
+      </div>
+    </OwnerContext>
   )
 }
 

@@ -1,11 +1,11 @@
 import { dataSet } from '@celeriac/testkit'
 import { expect } from 'vitest'
-import { openConsole, type Scene } from './scene.ts'
+import { expectInUpperHalf, laptop, openConsole, type Scene } from './scene.ts'
 
 export async function trainByForm(scene: Scene): Promise<void> {
   const { platform } = scene
   await platform.api.uploadFile('id=7&name=iris', dataSet('iris'))
-  const console = await openConsole(scene)
+  const console = await openConsole(scene, laptop)
   let release
   const released = new Promise((resolve) => (release = resolve))
   await console.page.route(/\/api\/v1\/datasets\?/, (route) => released.then(() => route.continue()))
@@ -21,6 +21,8 @@ export async function trainByForm(scene: Scene): Promise<void> {
   await form.getByRole('button', { name: 'Train', exact: true }).click()
   await page.getByRole('progressbar', { name: 'Done' }).waitFor({ timeout: 120_000 })
   await page.getByRole('link', { name: 'iris, version 1' }).click()
+  await page.getByRole('heading', { level: 1, name: 'iris' }).waitFor()
+  await expectInUpperHalf(page.getByText(/^The model beats the baseline/))
   await page.getByRole('button', { name: 'Promote' }).click()
   const question = page.getByRole('dialog', { name: 'Promote version 1 of iris' })
   const loaded = new Promise((resolve) => (release = resolve))
@@ -29,7 +31,9 @@ export async function trainByForm(scene: Scene): Promise<void> {
   await question.getByText('Waiting for the predict workers').waitFor()
   release()
   await question.waitFor({ state: 'detached' })
+  await page.getByRole('tab', { name: 'Versions' }).click()
   await page.getByRole('region', { name: 'Versions' }).getByText('champion').waitFor()
+  expect(await page.getByText(/^(Traffic|Canary and shadow|Roll back|Promote)$/).count()).toBe(0)
   await page.getByRole('tab', { name: 'Log', exact: true }).click()
   await page.getByText('Loaded on 1 of 1 predict workers').waitFor()
   await page.getByRole('link', { name: 'Try the model' }).click()

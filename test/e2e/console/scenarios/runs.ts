@@ -4,7 +4,7 @@ import type { Locator, Page } from 'playwright-core'
 import { expect, onTestFinished } from 'vitest'
 import { finalStates, type RunView } from '../../../support/api-client.ts'
 import type { Platform } from '../../../support/platform.ts'
-import { markup, openConsole, type Scene } from './scene.ts'
+import { expectInUpperHalf, laptop, markup, openConsole, type Scene } from './scene.ts'
 
 /** An algorithm of the installation's own, which prints a text and may then wait until the test lets it go on. */
 export async function addShout(platform: Platform): Promise<void> {
@@ -108,7 +108,7 @@ export async function followRun(scene: Scene, creditRows: number): Promise<void>
   const { gate, release } = createGate(platform, 'followed')
   const text = Array.from({ length: 1_100 }, (_, index) => `<${index + 1}>`).join('\n')
   const model = { x_cols: ['LIMIT_BAL', 'AGE', 'PAY_0'], y_col: 'next_month', pre_value: 1, n_estimators: 5 }
-  const { id } = await submit(platform, 'followed', {
+  const { id, created_at: createdAt } = await submit(platform, 'followed', {
     read: { algorithm: 'read_file', params: { data_id: 40 } },
     slow: { algorithm: 'shout', params: { text, gate }, after: ['read'] },
     learn: { algorithm: 'model_gbdt', params: model, after: ['slow'] },
@@ -119,7 +119,7 @@ export async function followRun(scene: Scene, creditRows: number): Promise<void>
       after: ['predict'],
     },
   })
-  const console = await openConsole(scene)
+  const console = await openConsole(scene, laptop)
   const page = await console.goto(`/runs/${id}`)
   await page.evaluate('window.isSamePage = true')
   const [slow, evaluate] = [nodeOf(page, 'Shout'), nodeOf(page, 'Evaluate (binary)')]
@@ -127,12 +127,39 @@ export async function followRun(scene: Scene, creditRows: number): Promise<void>
   // This browser asks for reduced motion, so the icon of a running operator stands still.
   expect(await page.evaluate('document.getAnimations().length')).toBe(0)
   await hasText(evaluate, 'pending')
+  // Events carry no outputs, so the page must repeat the read of the finished run.
+  let hasFailed = false
+  await page.route(`**/api/v1/runs/${id}`, async (route) => {
+    const response = await route.fetch()
+    if (hasFailed || (await response.json()).state !== 'succeeded') return route.fulfill({ response })
+    hasFailed = true
+    return route.fulfill({ status: 500 })
+  })
   await release()
   await hasText(evaluate, 'succeeded')
   await hasText(slow, 'succeeded')
   await page.getByRole('button').getByText('Run again', { exact: true }).waitFor()
 
+  // The finished run opens on its scores.
+  const rows = page.getByRole('region', { name: 'Rows', exact: true })
+  await expectInUpperHalf(rows.getByRole('cell').first())
+  expect(console.faults.splice(0)).toEqual([expect.stringContaining('500')])
+  expect((await rows.getByRole('columnheader').allInnerTexts()).slice(0, 4)).toEqual([
+    'predict_result',
+    'predict_probability',
+    'predict_probability_0',
+    'ID',
+  ])
+  await page.getByRole('button', { name: 'Download', exact: true }).click()
+  const [scores] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('menuitem', { name: /^Parquet/ }).click(),
+  ])
+  expect(scores.suggestedFilename()).toBe(`followed-${createdAt.slice(0, 10)}.parquet`)
+
   await slow.click()
+  await page.getByRole('complementary', { name: 'Operator Shout' }).waitFor()
+  await expectInUpperHalf(rows.getByRole('cell').first())
   await page.getByRole('tab', { name: 'Log' }).click()
   const log = page.getByRole('log', { name: 'Log of slow' })
   await log.getByText('<1100>').waitFor()
@@ -150,8 +177,6 @@ export async function followRun(scene: Scene, creditRows: number): Promise<void>
   await search.press('Enter')
   await log.getByText('<7>').waitFor()
   await page.getByRole('tab', { name: /^Outputs/ }).click()
-  await page.getByRole('tab', { name: 'Rows', exact: true }).click()
-  const rows = page.getByRole('region', { name: 'Rows', exact: true })
   await rows.getByRole('columnheader', { name: 'LIMIT_BAL' }).waitFor()
   await rows.getByRole('cell', { name: '20000', exact: true }).first().waitFor()
   await page.getByRole('button', { name: 'Last page' }).click()
@@ -192,7 +217,7 @@ export async function rerunFailure(scene: Scene): Promise<void> {
   await platform.api.waitFor(id, finalStates)
   const console = await openConsole(scene)
   const page = await console.goto(`/runs/${id}`)
-  await page.getByRole('button', { name: /^The failure started at once: .*not yet/ }).click()
+  await page.getByRole('button', { name: /^The failure started at once: .*not yet/ }).waitFor()
   const panel = page.getByRole('complementary', { name: 'Operator Test: fail' })
   await panel.getByRole('region', { name: 'TASK_FAILED' }).getByText('not yet').first().waitFor()
   await panel.getByRole('tab', { name: 'Log' }).click()

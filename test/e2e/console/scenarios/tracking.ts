@@ -84,7 +84,7 @@ export const drawing = (points: number, more: object = {}, fails = false): strin
 
 export async function confineFiles(scene: Scene, id: string): Promise<void> {
   const user = await openConsole(scene)
-  const page = await user.goto(`/runs/${id}?operator=draw`)
+  const page = await user.goto(`/runs/${id}?operator=draw&view=overview`)
   await page.getByRole('img', { name: 'shape.svg' }).evaluate((image: HTMLImageElement) => image.decode())
   await page.getByRole('img', { name: '<img src=x>: NaN at iteration 2' }).waitFor()
   const hrefOf = (name: string) => page.getByRole('link', { name }).getAttribute('href')

@@ -1,6 +1,6 @@
 import { runStates } from '@celeriac/core'
-import { Link, useParams, useSearch } from '@tanstack/react-router'
-import { FlaskConical, History, Pencil, Play, SlidersHorizontal } from 'lucide-react'
+import { Link, useNavigate, useParams, useSearch } from '@tanstack/react-router'
+import { History, Pencil, Play } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useWhyNotInTeam } from '../../api/session.ts'
@@ -8,7 +8,7 @@ import { useSearchState, type Search } from '../../app/search.ts'
 import { LinkButton } from '../../ui/link-button.tsx'
 import { Tag } from '../../ui/tag.tsx'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
-import { Button, IconButton } from '../../ui/button.tsx'
+import { Button } from '../../ui/button.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Page } from '../../ui/page.tsx'
@@ -23,7 +23,7 @@ import { LifeCycleMenu } from './life-cycle-menu.tsx'
 import { RunsTab } from './runs-tab.tsx'
 import { useGrid } from './use-grid.ts'
 import { VersionsTab } from './versions-tab.tsx'
-import { DagOwner, useDagTeam } from '../../app/teams.tsx'
+import { ForEditors, Owner, useDagTeam } from '../../app/teams.tsx'
 
 export function DagPage() {
   const { dag } = useParams({ from: '/dags/$dag/runs' })
@@ -38,6 +38,7 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
   const { state, from = '', to = '', trials } = useSearch({ strict: false }) as Search
   const [tab, setTab] = useSearchState<'runs' | 'versions'>('tab', 'runs')
   const [isBackfilling, setBackfilling] = useState(false)
+  const navigate = useNavigate()
   const run = useStartRun()
   const grid = useGrid(idOrName, {
     state: runStates.find((each) => each === state),
@@ -47,7 +48,8 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
   })
   const pages = grid.data?.pages ?? []
   const [first] = pages
-  const whyNotEdit = useWhyNotInTeam('editor', useDagTeam(first?.dag))
+  const team = useDagTeam(first?.dag)
+  const whyNotEdit = useWhyNotInTeam('editor', team)
   const fault = <Fault error={grid.error ?? run.error} onRetry={() => void grid.refetch()} />
   if (first === undefined)
     return (
@@ -62,10 +64,11 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
     <Page
       isFull
       title={dag.name}
+      team={team}
       beside={
         <>
           <Tag>v{dag.version}</Tag>
-          <DagOwner dag={dag.id} version={dag.version} />
+          <Owner team={team} />
           {dag.archived ? (
             <Tag tone="warn">{t('life.archived')}</Tag>
           ) : (
@@ -75,33 +78,45 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
       }
       actions={
         <>
-          <LinkButton to="/experiments" search={{ dag: dag.name }} icon={FlaskConical}>
-            {t('metrics')}
-          </LinkButton>
           {!dag.archived && <PauseButton name={dag.name} schedules={schedules} />}
-          <Button icon={History} whyNot={whyNot} onPress={() => setBackfilling(true)}>
-            {t('backfill.button')}
-          </Button>
+          <ForEditors>
+            <Button icon={History} whyNot={whyNot} onPress={() => setBackfilling(true)}>
+              {t('backfill.button')}
+            </Button>
+          </ForEditors>
           <LinkButton to="/dags/$dag" params={{ dag: dag.id }} icon={Pencil}>
             {t('common:action.edit')}
           </LinkButton>
-          <Button
-            look="main"
-            icon={Play}
-            whyNot={whyNot}
-            isDisabled={run.isPending}
-            onPress={() => run.start({ dag: dag.id, version: null })}
-          >
-            {t('common:action.run')}
-          </Button>
-          <IconButton
-            icon={SlidersHorizontal}
-            label={t('runWithOptions')}
-            whyNot={whyNot}
-            isDisabled={run.isPending}
-            onPress={() => run.start({ dag: dag.id, version: null, asksOptions: true })}
+          <ForEditors>
+            <Button
+              look="main"
+              icon={Play}
+              whyNot={whyNot}
+              isDisabled={run.isPending}
+              onPress={() => run.start({ dag: dag.id, version: null })}
+            >
+              {t('common:action.run')}
+            </Button>
+          </ForEditors>
+          <LifeCycleMenu
+            dag={dag}
+            mayEdit={whyNotEdit === null}
+            onChanged={setNotes}
+            items={[
+              {
+                id: 'metrics',
+                label: t('metrics'),
+                act: () => void navigate({ to: '/experiments', search: { dag: dag.name } }),
+              },
+              {
+                id: 'options',
+                label: t('runWithOptions'),
+                isHidden: whyNot !== null,
+                isDisabled: run.isPending,
+                act: () => run.start({ dag: dag.id, version: null, asksOptions: true }),
+              },
+            ]}
           />
-          <LifeCycleMenu dag={dag} isDisabled={whyNotEdit !== null} onChanged={setNotes} />
         </>
       }
     >

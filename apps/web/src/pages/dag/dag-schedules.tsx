@@ -56,7 +56,9 @@ export function PauseButton({ name, schedules }: SchedulesProps) {
   const [enabled, disabled] = [true, false].map((is) => schedules.filter((each) => each.enabled === is))
   return (
     <>
-      {!isPaused(schedules) && <Switch action="pause" name={name} schedules={enabled ?? []} />}
+      {schedules.length > 0 && !isPaused(schedules) && (
+        <Switch action="pause" name={name} schedules={enabled ?? []} />
+      )}
       {schedules.length > (enabled?.length ?? 0) && (
         <Switch action="resume" name={name} schedules={disabled ?? []} />
       )}
@@ -74,7 +76,6 @@ function Switch({ action, name, schedules }: SchedulesProps & { readonly action:
       label={t(`${action}.button`)}
       title={t(`${action}.title`, { name })}
       meaning={t(`${action}.meaning`)}
-      whyNot={schedules.length === 0 ? t('pause.none') : null}
       isIncomplete={chosen.length === 0}
       onOpen={() => setSpared([])}
       changes="dags"

@@ -9,7 +9,7 @@ import { refresh } from '../../api/queries.ts'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { TextField } from '../../ui/fields.tsx'
-import { MenuButton } from '../../ui/menu.tsx'
+import { MenuButton, type MenuEntry } from '../../ui/menu.tsx'
 import { Stack } from '../../ui/page.tsx'
 
 type Action = 'rename' | 'archive' | 'restore' | 'delete'
@@ -20,7 +20,11 @@ interface LifeCycleProps {
   readonly onChanged: (notes: readonly string[]) => void
 }
 
-export function LifeCycleMenu({ isDisabled, ...props }: LifeCycleProps & { readonly isDisabled: boolean }) {
+export function LifeCycleMenu({
+  mayEdit,
+  items,
+  ...props
+}: LifeCycleProps & { readonly mayEdit: boolean; readonly items: readonly MenuEntry[] }) {
   const { t } = useTranslation('dags')
   const [action, setAction] = useState<Action | null>(null)
   const actions: readonly Action[] = props.dag.archived
@@ -31,12 +35,15 @@ export function LifeCycleMenu({ isDisabled, ...props }: LifeCycleProps & { reado
       <MenuButton
         icon={Ellipsis}
         label={t('life.menu')}
-        items={actions.map((id) => ({
-          id,
-          label: t(`life.${id}.button`),
-          isDisabled,
-          act: () => setAction(id),
-        }))}
+        items={[
+          ...items,
+          ...actions.map((id) => ({
+            id,
+            label: t(`life.${id}.button`),
+            isHidden: !mayEdit,
+            act: () => setAction(id),
+          })),
+        ]}
       />
       {action !== null && <LifeCycleDialog {...props} action={action} onClose={() => setAction(null)} />}
     </>

@@ -19,6 +19,7 @@ import { GridPanel } from './grid-panel.tsx'
 import { RunGrid, type GridPlace } from './run-grid.tsx'
 import { Legend } from './state-square.tsx'
 import type { useGrid } from './use-grid.ts'
+import { ForEditors } from '../../app/teams.tsx'
 
 interface RunsTabProps {
   readonly pages: readonly DagGridView[]
@@ -83,11 +84,17 @@ export function RunsTab({ pages, query }: RunsTabProps) {
             {t(selected.length > 0 ? 'grid.selectNone' : 'grid.selectAll')}
           </Button>
         )}
-        {picked.size > 0 && <BulkActions runs={selected} onDone={() => setPicked(new Set())} />}
+        {picked.size > 0 && (
+          <ForEditors>
+            <BulkActions runs={selected} onDone={() => setPicked(new Set())} />
+          </ForEditors>
+        )}
         {picked.size === 0 && failed.length > 0 && (
-          <Button icon={RotateCw} whyNot={whyNot} onPress={() => setRerunIds(failed.map(({ id }) => id))}>
-            {t('grid.rerunFailed', { count: failed.length })}
-          </Button>
+          <ForEditors>
+            <Button icon={RotateCw} whyNot={whyNot} onPress={() => setRerunIds(failed.map(({ id }) => id))}>
+              {t('grid.rerunFailed', { count: failed.length })}
+            </Button>
+          </ForEditors>
         )}
       </div>
       <div className={styles['beside']}>

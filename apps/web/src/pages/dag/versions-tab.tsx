@@ -22,6 +22,7 @@ import { Table } from '../../ui/table.tsx'
 import { Authorship } from './dag-labels.tsx'
 import styles from './dag.module.css'
 import { downloadVersion } from './download-version.ts'
+import { ForEditors } from '../../app/teams.tsx'
 
 /** A version never changes. */
 const useVersion = (dag: string, version: number) =>
@@ -114,14 +115,16 @@ export function VersionsTab({ dag }: { readonly dag: DagGridView['dag'] }) {
           >
             {t('versions.open')}
           </LinkButton>
-          <Button
-            icon={Play}
-            whyNot={whyNot}
-            isDisabled={run.isPending}
-            onPress={() => run.start({ dag: dag.id, version: chosen })}
-          >
-            {t('versions.run', { version: chosen })}
-          </Button>
+          <ForEditors>
+            <Button
+              icon={Play}
+              whyNot={whyNot}
+              isDisabled={run.isPending}
+              onPress={() => run.start({ dag: dag.id, version: chosen })}
+            >
+              {t('versions.run', { version: chosen })}
+            </Button>
+          </ForEditors>
         </Row>
         <Fault error={download.error ?? run.error} />
         <Loaded from={after}>

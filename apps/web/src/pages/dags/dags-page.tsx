@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
-import { useSession, useWhyNot, useWhyNotByTeam } from '../../api/session.ts'
+import { useSession, useWhyNot, useWhyNotInTeam } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { Button, IconButton } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
@@ -24,7 +24,7 @@ import { NextDue, ScheduleWhen } from '../schedules/schedule-events.tsx'
 import styles from './dags.module.css'
 import { DraftList } from './draft-list.tsx'
 import { RecentRuns } from './recent-runs.tsx'
-import { teamColumn, useTeam } from '../../app/teams.tsx'
+import { ForEditors, teamColumn, useTeam } from '../../app/teams.tsx'
 
 /** All DAGs by their newest version. */
 export function DagsPage() {
@@ -49,7 +49,7 @@ export function DagsPage() {
     }),
     { everyMs: 5_000 },
   )
-  const whyNotIn = useWhyNotByTeam('editor')
+  const whyNotRun = useWhyNotInTeam('editor', undefined)
   const run = useStartRun()
   const file = useRef<HTMLInputElement>(null)
   const user = caller === null || caller === undefined ? '' : nameOfCaller(caller)
@@ -174,13 +174,15 @@ export function DagsPage() {
                     >
                       <Pencil size={17} aria-hidden />
                     </Link>
-                    <IconButton
-                      icon={Play}
-                      label={t('runOne', { name })}
-                      whyNot={isArchive ? t('life.restoreFirst') : whyNotIn(team)}
-                      isDisabled={run.isPending}
-                      onPress={() => run.start({ dag: id, version })}
-                    />
+                    <ForEditors team={team}>
+                      <IconButton
+                        icon={Play}
+                        label={t('runOne', { name })}
+                        whyNot={isArchive ? t('life.restoreFirst') : whyNotRun}
+                        isDisabled={run.isPending}
+                        onPress={() => run.start({ dag: id, version })}
+                      />
+                    </ForEditors>
                   </span>
                 ),
               },

@@ -29,8 +29,11 @@ const RepairDialog = lazy(async () => {
 })
 
 const periods = [1, 7, 30]
+/** Looking for the warning behind a failure reads its whole run. */
+const maxExplained = 5
 
-export function Attention() {
+/** `isQuiet` hides the card until it has something to report. */
+export function Attention({ isQuiet }: { readonly isQuiet: boolean }) {
   const { t } = useTranslation('home')
   const [period, setPeriod] = useSearchState<string>('days', '7')
   const days = periods.find((each) => String(each) === period) ?? 7
@@ -41,6 +44,8 @@ export function Attention() {
   const [repaired, setRepaired] = useState<string | null>(null)
   const again = useRunAgainDialog()
   const acknowledged = attention.data?.items.filter((item) => item.acknowledgement !== undefined) ?? []
+  const { items = [], unknown = [], cut = [] } = attention.data ?? {}
+  if (isQuiet && !attention.isError && items.length + unknown.length + cut.length === 0) return null
   return (
     <Card
       title={t('attention.title')}
@@ -133,6 +138,7 @@ function Causes({ view: { items, unknown, cut, at }, isStale, ...actions }: Caus
         {t('attention.none')}
       </p>
     )
+  const explained = open.filter(({ kind }) => kind === 'failed_runs').slice(0, maxExplained)
   // An outage of the database makes many sources unknown for one reason.
   const reasons = [...new Set(unknown.map(({ message }) => message))]
   return (
@@ -155,7 +161,7 @@ function Causes({ view: { items, unknown, cut, at }, isStale, ...actions }: Caus
           </li>
         ))}
         {lines.map(({ key, row, isGone }) => (
-          <Cause key={key} item={row} isGone={isGone} {...actions} />
+          <Cause key={key} item={row} isGone={isGone} isExplained={explained.includes(row)} {...actions} />
         ))}
       </ul>
       {cut.length > 0 && <Note tone="warn">{t('attention.cut', { sources: listOf(cut) })}</Note>}

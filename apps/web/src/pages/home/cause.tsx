@@ -3,9 +3,12 @@ import { defaultTeam, roundFigures } from '@celeriac/core'
 import { Link, type LinkProps } from '@tanstack/react-router'
 import { RotateCw } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { useSession, useWhyNotInTeam } from '../../api/session.ts'
+import { requests } from '../../api/client.ts'
+import { useRead } from '../../api/queries.ts'
+import { useIsOtherTeam, useSession, useWhyNotInTeam } from '../../api/session.ts'
 import { Owner } from '../../app/teams.tsx'
 import { LinkButton } from '../../ui/link-button.tsx'
+import { UpstreamWarning } from '../../run/upstream-warning.tsx'
 import { errorText, warningText } from '../../text/server-text.ts'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
@@ -17,12 +20,21 @@ import styles from './home.module.css'
 interface CauseProps {
   readonly item: AttentionItem
   readonly isGone?: boolean
+  /** Whether to look for an upstream warning in the failed run. */
+  readonly isExplained?: boolean
   readonly onChoose: (choice: Choice) => void
   readonly onRunAgain: (run: { readonly runId: string }) => void
   readonly onRepair: (schedule: string) => void
 }
 
-export function Cause({ item, isGone = false, onChoose, onRunAgain, onRepair }: CauseProps) {
+export function Cause({
+  item,
+  isGone = false,
+  isExplained = false,
+  onChoose,
+  onRunAgain,
+  onRepair,
+}: CauseProps) {
   const { t } = useTranslation('home')
   const { number } = useFormats()
   const { kind, subject, count, since, last_at: lastAt, operator_id: operator, version } = item
@@ -40,7 +52,9 @@ export function Cause({ item, isGone = false, onChoose, onRunAgain, onRepair }: 
     useSession().data?.caller?.teams !== undefined &&
     (kind === 'expiring_token' || (item.team === undefined && kind !== 'failed_tasks'))
   const whyNot = useWhyNotInTeam(isShared ? 'admin' : 'editor', isShared ? defaultTeam : item.team)
+  const isOtherTeam = useIsOtherTeam(item.team)
   const { id, acknowledgement, run_id: runId } = item
+  const run = useRead(requests.getRun(runId ?? '-'), { isOff: !isExplained || runId === undefined }).data
   const action = acknowledgement === undefined ? 'acknowledge' : 'undo'
   const what = t(`kind.${kind}.title`, values)
   const title = t(`${action}.title`, { what })
@@ -80,6 +94,7 @@ export function Cause({ item, isGone = false, onChoose, onRunAgain, onRepair }: 
             </Link>
           )}
         </p>
+        {run !== undefined && run.id === runId && <UpstreamWarning run={run} failed={operator ?? ''} />}
         {acknowledgement !== undefined && (
           <div className={styles['note']}>
             <span className="hint">
@@ -90,18 +105,18 @@ export function Cause({ item, isGone = false, onChoose, onRunAgain, onRepair }: 
         )}
       </div>
       <span className={styles['actions']}>
-        {kind === 'failed_runs' && count === 1 && runId !== undefined ? (
+        {!isOtherTeam && kind === 'failed_runs' && count === 1 && runId !== undefined ? (
           <Button icon={RotateCw} whyNot={whyNot} onPress={() => onRunAgain({ runId })}>
             {t('attention.again')}
           </Button>
-        ) : kind === 'stale_runs' && subject !== null ? (
+        ) : !isOtherTeam && kind === 'stale_runs' && subject !== null ? (
           <Button icon={RotateCw} whyNot={whyNot} onPress={() => onRepair(subject)}>
             {t('kind.stale_runs.next')}
           </Button>
         ) : (
           <LinkButton {...next(item)}>{t(`kind.${kind}.next`, { count })}</LinkButton>
         )}
-        {id !== undefined && (
+        {id !== undefined && !isOtherTeam && (
           <Button
             look="quiet"
             aria-label={title}

@@ -3,21 +3,25 @@ import { BrainCircuit, Database, Flower2, Network, Server } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
+import { useTeam } from '../../app/teams.tsx'
 import { Card, Page } from '../../ui/page.tsx'
 import { Activity } from './activity.tsx'
 import { Attention } from './attention.tsx'
 import styles from './home.module.css'
+import { Results } from './results.tsx'
 
 export function HomePage() {
   const { t } = useTranslation()
   const dags = useRead(requests.listDags({ limit: 1 }), { everyMs: 10_000 })
-  const schedules = useRead(requests.listSchedules({ limit: 200 }), { everyMs: 10_000 })
+  const schedules = useRead(requests.listSchedules({ limit: 200, team: useTeam() }), { everyMs: 10_000 })
   const isEmpty = dags.data?.items.length === 0 && schedules.data?.items.length === 0
+  const isPending = dags.isPending || schedules.isPending
   return (
     <Page title={t('nav.home')} actions={<Capacity />}>
-      <Attention />
       {isEmpty && <FirstSteps />}
-      {!isEmpty && !dags.isPending && !schedules.isPending && <Activity schedules={schedules} />}
+      <Attention isQuiet={isEmpty || isPending} />
+      <Results schedules={schedules.data?.items ?? []} />
+      {!isEmpty && !isPending && <Activity schedules={schedules} />}
     </Page>
   )
 }

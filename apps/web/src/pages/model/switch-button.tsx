@@ -26,6 +26,7 @@ export function SwitchButton({ name, act, children, ...props }: SwitchButtonProp
   const reset = (): void => {
     request.current?.abort()
     setNow(false)
+    props.onClose?.()
   }
   return (
     <>

@@ -21,17 +21,13 @@ export function Traffic({ route, versions }: TrafficProps) {
   ].filter(({ percent: share }) => share > 0)
   return (
     <Card title={t('traffic.title')} actions={<SetTraffic route={route} versions={versions} />}>
-      {parts.length === 0 ? (
-        <p>{t('traffic.nobody')}</p>
-      ) : (
-        <div className={styles['traffic']}>
-          {parts.map(({ kind, version, percent: share }) => (
-            <div key={kind} data-kind={kind} style={{ flexGrow: share }}>
-              {t(`traffic.${kind}`, { version, share: percent(share / 100) })}
-            </div>
-          ))}
-        </div>
-      )}
+      <div className={styles['traffic']}>
+        {parts.map(({ kind, version, percent: share }) => (
+          <div key={kind} data-kind={kind} style={{ flexGrow: share }}>
+            {t(`traffic.${kind}`, { version, share: percent(share / 100) })}
+          </div>
+        ))}
+      </div>
       {shadow !== null && (
         <p>{t('traffic.shadow', { version: shadow.version, share: percent(shadow.percent / 100) })}</p>
       )}

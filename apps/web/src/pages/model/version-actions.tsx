@@ -1,43 +1,97 @@
-import type { ModelView } from '@celeriac/contracts/http'
+import type { ModelRouteView, ModelView } from '@celeriac/contracts/http'
 import { championAlias } from '@celeriac/core'
-import { Archive, ArchiveRestore, Crown, Tag as TagIcon, Trash2 } from 'lucide-react'
+import { Archive, ArchiveRestore, Crown, Ellipsis, Sparkles, Tag as TagIcon, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
-import { useRead } from '../../api/queries.ts'
+import { useWhyNotInTeam } from '../../api/session.ts'
 import { ActButton } from '../../ui/act-button.tsx'
-import { DownloadLink } from '../../ui/link-button.tsx'
+import { Button } from '../../ui/button.tsx'
+import { LinkButton, saveFile } from '../../ui/link-button.tsx'
 import { TextField } from '../../ui/fields.tsx'
+import { MenuButton } from '../../ui/menu.tsx'
+import { RegisterDialog } from '../models/register-dialog.tsx'
+import { RollBack } from './roll-back.tsx'
 import { ServingFindings } from './serving-findings.tsx'
 import { SwitchButton } from './switch-button.tsx'
 import { useIsComparing, VersionDiff } from './version-diff.tsx'
 
-/** What can be done to a version. What cannot says why, or is answered by the server with the reason. */
-export function VersionActions({ model }: { readonly model: ModelView }) {
+interface VersionActionsProps {
+  readonly model: ModelView
+  readonly route: ModelRouteView
+}
+
+/** The buttons of a version. Rare actions are in a menu, and those that cannot apply are hidden. */
+export function VersionActions({ model, route }: VersionActionsProps) {
   const { t } = useTranslation('models')
   const { t: common } = useTranslation()
   const { name, version, aliases, archived_at: archived } = model
   const [alias, setAlias] = useState('')
-  const route = useRead(requests.getModelRoute(name)).data
-  const promotion = { name, from: route?.primary?.version, to: version }
+  const [asked, ask] = useState<string | null>(null)
+  const mayEdit = useWhyNotInTeam('editor', model.team) === null
+  const mayDelete = useWhyNotInTeam('admin', model.team) === null
+  const promotion = { name, from: route.primary?.version, to: version }
   // A new alias has no callers yet, so it is compared with the serving version too.
-  const holder = Object.entries(route?.aliases ?? {}).find(([each]) => each === alias.trim())?.[1]
+  const holder = Object.entries(route.aliases).find(([each]) => each === alias.trim())?.[1]
   const aliasMove = { ...promotion, from: holder ?? promotion.from }
   const [isComparingPromotion, isComparingAlias] = [useIsComparing(promotion), useIsComparing(aliasMove)]
   const what = { name, version }
-  const textsOf = (action: 'promote' | 'alias' | 'archive' | 'restore') => ({
+  const dialog = (id: string) => ({ isOpen: asked === id, onClose: () => ask(null) })
+  const dialogOf = (action: 'promote' | 'alias' | 'archive' | 'restore') => ({
+    ...dialog(action),
     label: t(`${action}.button`),
     title: t(`${action}.title`, what),
     meaning: t(`${action}.meaning`),
   })
-  const whenArchived = archived === null ? null : t('isArchived')
+  const isActive = archived === null
+  const entry = (id: string, label: string, applies: boolean) => ({
+    id,
+    label,
+    isHidden: !mayEdit || !applies,
+    act() {
+      setAlias('')
+      ask(id)
+    },
+  })
+  const items = [
+    entry('rollback', t('rollback.button'), route.rollback_version !== undefined),
+    entry('upload', t('register.version'), true),
+    entry('alias', t('alias.button'), isActive),
+    ...aliases.map((each) => entry(`remove ${each}`, t('alias.remove', { alias: each }), true)),
+    {
+      id: 'download',
+      label: common('action.download'),
+      act: () => saveFile(api.urlOf(requests.downloadModelVersion(name, version))),
+    },
+    entry('archive', t('archive.button'), isActive && aliases.length === 0),
+    entry('restore', t('restore.button'), !isActive),
+    entry('delete', common('action.delete'), !isActive && mayDelete),
+  ]
+  const search = { model: name, version: version === promotion.from ? undefined : String(version) }
   return (
     <>
+      {mayEdit && isActive && !aliases.includes(championAlias) && (
+        <Button icon={Crown} onPress={() => ask('promote')}>
+          {t('promote.button')}
+        </Button>
+      )}
+      {mayEdit && isActive && (
+        <LinkButton to="/predict" search={{ ...search, way: 'data' }}>
+          {t('predict.scoreData')}
+        </LinkButton>
+      )}
+      {isActive && (
+        <LinkButton to="/predict" search={search} icon={Sparkles} look="main">
+          {t('train.ask')}
+        </LinkButton>
+      )}
+      <MenuButton icon={Ellipsis} label={common('action.menu')} items={items} />
+      {asked === 'upload' && <RegisterDialog model={name} onClose={() => ask(null)} />}
+      <RollBack route={route} {...dialog('rollback')} />
       <SwitchButton
         name={name}
-        {...textsOf('promote')}
+        {...dialogOf('promote')}
         icon={Crown}
-        whyNot={aliases.includes(championAlias) ? t('promote.isChampion') : whenArchived}
         isIncomplete={isComparingPromotion}
         act={(options) => api.promoteModel(name, { version }, options)}
       >
@@ -46,12 +100,10 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
       </SwitchButton>
       <SwitchButton
         name={name}
-        {...textsOf('alias')}
+        {...dialogOf('alias')}
         icon={TagIcon}
-        whyNot={whenArchived}
         isIncomplete={!/\D/.test(alias.trim()) || isComparingAlias}
         act={(options) => api.setModelAlias(name, alias.trim(), { version }, options)}
-        onOpen={() => setAlias('')}
       >
         <ServingFindings model={model} />
         <TextField
@@ -68,6 +120,7 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
         <SwitchButton
           name={name}
           key={each}
+          {...dialog(`remove ${each}`)}
           label={t('alias.remove', { alias: each })}
           icon={TagIcon}
           title={t('alias.removeTitle', { ...what, alias: each })}
@@ -76,32 +129,24 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
           isDangerous
         />
       ))}
-      <DownloadLink href={api.urlOf(requests.downloadModelVersion(name, version))}>
-        {common('action.download')}
-      </DownloadLink>
-      {archived === null ? (
-        <ActButton
-          {...textsOf('archive')}
-          icon={Archive}
-          whyNot={aliases.length > 0 ? t('archive.inUse', { aliases: aliases.join(', ') }) : null}
-          act={() => api.archiveModelVersion(name, version)}
-          changes="models"
-        />
-      ) : (
-        <ActButton
-          {...textsOf('restore')}
-          icon={ArchiveRestore}
-          act={() => api.restoreModelVersion(name, version)}
-          changes="models"
-        />
-      )}
+      <ActButton
+        {...dialogOf('archive')}
+        icon={Archive}
+        act={() => api.archiveModelVersion(name, version)}
+        changes="models"
+      />
+      <ActButton
+        {...dialogOf('restore')}
+        icon={ArchiveRestore}
+        act={() => api.restoreModelVersion(name, version)}
+        changes="models"
+      />
       <ActButton
         label={common('action.delete')}
         icon={Trash2}
         title={t('delete.title', what)}
         meaning={t('delete.meaning')}
-        role="admin"
-        whyNot={archived === null ? t('delete.notArchived') : null}
+        {...dialog('delete')}
         act={() => api.deleteModelVersion(name, version)}
         changes="models"
         isDangerous

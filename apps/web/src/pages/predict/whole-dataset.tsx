@@ -114,9 +114,7 @@ function Scored({ task: { run_id: run, result } }: { readonly task: TaskView }) 
   return (
     <Card title={t('predict.result')}>
       <Loaded from={output}>
-        {(loaded) => (
-          <TableViewer source={createOutputSource(place[0], loaded)} leading={/^(predict_|cluster$)/} />
-        )}
+        {(loaded) => <TableViewer source={createOutputSource(place[0], loaded)} />}
       </Loaded>
     </Card>
   )

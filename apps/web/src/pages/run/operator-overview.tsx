@@ -11,6 +11,7 @@ import { Measures } from '../../report/measure-list.tsx'
 import { RowAccount } from '../../report/row-account.tsx'
 import { endOf, isFinalOperator, needsWorker } from '../../run/run-changes.ts'
 import { OperatorTracking } from '../../run/tracking/operator-tracking.tsx'
+import { UpstreamWarning } from '../../run/upstream-warning.tsx'
 import { Warnings } from '../../run/warnings.tsx'
 import { WhyOperator } from '../../run/why.tsx'
 import { withoutCodeName } from '../../text/server-text.ts'
@@ -45,6 +46,7 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
         <Facts facts={[[t('items.value'), <JsonText key="item" value={operator.item.value} />]]} />
       )}
       {error !== null && <Failure error={error} />}
+      {state === 'failed' && <UpstreamWarning run={run} failed={operator.item?.of ?? operator.id} />}
       {error?.exc_type === null && operator.call_id !== undefined && <OperatorCall id={operator.call_id} />}
       {children}
       {state === 'failed' && operator.allow_failure === true && (
@@ -85,6 +87,7 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
       )}
       <Facts
         facts={[
+          [t('column.operator'), <code key="id">{operator.id}</code>],
           [t('common:column.attempt'), operator.attempt === 0 ? '–' : operator.attempt],
           ...(hasWorker
             ? [[t('overview.waited'), <Waited key="waited" operator={operator} />] as const]

@@ -6,8 +6,9 @@ import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../../app/search.ts'
 import { RunAgainButton } from '../../run/again/run-again-button.tsx'
 import { LogView } from '../../run/log/log-view.tsx'
-import { isFinalRun, needsWorker } from '../../run/run-changes.ts'
+import { hasOpenOutputs, isFinalRun, needsWorker } from '../../run/run-changes.ts'
 import type { RunGraph } from '../../run/run-graph.ts'
+import { Warnings } from '../../run/warnings.tsx'
 import { findFailedLine } from '../../steps/step-files.ts'
 import { IconButton } from '../../ui/button.tsx'
 import { State } from '../../ui/state.tsx'
@@ -30,7 +31,8 @@ type View = 'items' | 'overview' | 'log' | 'outputs' | 'parameters' | 'code'
 export function OperatorPanel({ run, operator, graph, choose, ...paging }: OperatorPanelProps) {
   const { t } = useTranslation(['runs', 'common'])
   const { id, item, items } = operator
-  const first = items?.total != null && items.total > 0 ? 'items' : 'overview'
+  const first =
+    items?.total != null && items.total > 0 ? 'items' : hasOpenOutputs(operator) ? 'outputs' : 'overview'
   const [view, setView] = useSearchState<View>('view', first)
   const [isWide, setWide] = useState(false)
   const onClose = (): void => choose('')
@@ -78,9 +80,11 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
         )}
         <div>
           <h2>{title}</h2>
-          <code className="ellipsis" title={id}>
-            {id}
-          </code>
+          {item !== undefined && (
+            <code className="ellipsis" title={id}>
+              {id}
+            </code>
+          )}
         </div>
         <State state={operator.state} />
         <RunAgainButton
@@ -125,6 +129,7 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
               title: count === 0 ? t('panel.outputs') : `${t('panel.outputs')} (${count})`,
               content: () => (
                 <div className={styles['section']}>
+                  <Warnings warnings={operator.warnings} />
                   <OperatorOutputs
                     run={run.id}
                     operator={operator}

@@ -7,6 +7,7 @@ import { useWhyNot } from '../../api/session.ts'
 import { AnnotationsDialog } from '../../run/annotations/annotations-dialog.tsx'
 import { TagLinks } from '../../run/annotations/tag-links.tsx'
 import { Button } from '../../ui/button.tsx'
+import { ForEditors } from '../../app/teams.tsx'
 import styles from './run.module.css'
 
 export function RunAnnotations({ runId }: { readonly runId: string }) {
@@ -17,9 +18,11 @@ export function RunAnnotations({ runId }: { readonly runId: string }) {
   const note = data?.note?.text
   return (
     <span className={styles['annotations']}>
-      <Button icon={Tags} look="quiet" whyNot={whyNot} onPress={() => setEditing(true)}>
-        {t('annotate.title')}
-      </Button>
+      <ForEditors>
+        <Button icon={Tags} look="quiet" whyNot={whyNot} onPress={() => setEditing(true)}>
+          {t('annotate.title')}
+        </Button>
+      </ForEditors>
       <TagLinks tags={data?.tags} to="/experiments" />
       {note !== undefined && (
         <span className={styles['note']} title={note}>

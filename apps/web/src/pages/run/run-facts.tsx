@@ -58,18 +58,21 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         <UserRound size={14} aria-hidden />
         <StartedBy by={run.submitted_by} />
       </span>
-      <span title={t('fact.id')}>
-        <Hash size={14} aria-hidden />
-        <code title={run.id}>{run.id}</code>
-        <CopyButton text={run.id} label={t('fact.copyId')} />
-      </span>
-      {run.trace_id !== undefined && (
-        <span title={t('fact.traceId')}>
-          <Waypoints size={14} aria-hidden />
-          <code>{run.trace_id}</code>
-          <CopyButton text={run.trace_id} label={t('fact.copyTraceId')} />
+      <details className={styles['ids']}>
+        <summary>{t('fact.id')}</summary>
+        <span title={t('fact.id')}>
+          <Hash size={14} aria-hidden />
+          <code title={run.id}>{run.id}</code>
+          <CopyButton text={run.id} label={t('fact.copyId')} />
         </span>
-      )}
+        {run.trace_id !== undefined && (
+          <span title={t('fact.traceId')}>
+            <Waypoints size={14} aria-hidden />
+            <code>{run.trace_id}</code>
+            <CopyButton text={run.trace_id} label={t('fact.copyTraceId')} />
+          </span>
+        )}
+      </details>
       {parent !== undefined && (
         <Link to="/runs/$run" params={{ run: parent.run_id }} search={{ operator: parent.operator_id }}>
           {t('origin.parent', { operator: parent.operator_id })}

@@ -1,8 +1,8 @@
 import type { RunView } from '@celeriac/contracts/http'
-import { Link, useParams } from '@tanstack/react-router'
+import { Link, useParams, useSearch } from '@tanstack/react-router'
 import { useMemo, type KeyboardEvent, useEffect, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useSearchState } from '../../app/search.ts'
+import { useSearchChange, useSearchState, type Search } from '../../app/search.ts'
 import { DagGraph } from '../../graph/dag-graph.tsx'
 import { markProblems, noMarks, OperatorMarksContext, type ShownProblem } from '../../graph/operator-marks.ts'
 import { OperatorStatesContext } from '../../graph/operator-states.ts'
@@ -15,14 +15,14 @@ import { Loaded } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Tabs, type TabsProps } from '../../ui/tabs.tsx'
-import { countStates } from '../../run/run-changes.ts'
+import { countStates, findOutcome, isFinalRun } from '../../run/run-changes.ts'
 import { ChosenOperator, findOwner } from './chosen-operator.tsx'
 import { ExplainTab } from './explain-tab.tsx'
 import { type ChooseProps, ListTab } from './list-tab.tsx'
 import { RunActions } from './run-actions.tsx'
 import { RunFacts } from './run-facts.tsx'
 import styles from './run.module.css'
-import { DagOwner } from '../../app/teams.tsx'
+import { ForEditors, Owner, useDagTeam } from '../../app/teams.tsx'
 
 export function RunPage() {
   const { run: id } = useParams({ from: '/runs/$run' })
@@ -41,8 +41,16 @@ type Tab = 'graph' | 'gantt' | 'list' | 'explain'
 function RunView({ run }: { readonly run: RunView }) {
   const { t } = useTranslation(['runs', 'common'])
   const graph = useRunGraph(run)
+  const team = useDagTeam({ id: run.dag_id, version: run.dag_version })
   const [tab, setTab] = useSearchState<Tab>('tab', 'graph')
-  const [chosen, choose] = useSearchState<string>('operator', '')
+  const { operator: asked } = useSearch({ strict: false }) as Search
+  const change = useSearchChange()
+  // In a narrow window the panel would cover the page.
+  const outcome = tab === 'graph' && window.innerWidth >= 900 ? findOutcome(run)?.id : undefined
+  const chosen = asked ?? outcome ?? ''
+  // An empty operator in the address keeps the outcome closed.
+  const choose = (id: string): void =>
+    change({ operator: id === '' && !isFinalRun(run.state) ? undefined : id })
   const operator = findOwner(run, chosen)
   const shared = { run, chosen: operator?.id ?? chosen, choose }
   const views = (loaded: RunGraph): TabsProps<Tab>['tabs'] => [
@@ -54,10 +62,11 @@ function RunView({ run }: { readonly run: RunView }) {
   return (
     <Page
       title={run.dag_name}
+      team={team}
       beside={
         <>
           <State state={run.state} />
-          <DagOwner dag={run.dag_id} version={run.dag_version} />
+          <Owner team={team} />
           <RunMarks
             run={{
               ...run,
@@ -77,7 +86,11 @@ function RunView({ run }: { readonly run: RunView }) {
           </Link>
         </>
       }
-      actions={<RunActions run={run} />}
+      actions={
+        <ForEditors>
+          <RunActions run={run} />
+        </ForEditors>
+      }
       isFull
     >
       <Announcer run={run} />

@@ -5,7 +5,7 @@ import { useEffect, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
 import { useChange, usePages, useRead } from '../../api/queries.ts'
-import { useWhyNot, useWhyNotInTeam } from '../../api/session.ts'
+import { useIsOtherTeam, useWhyNot, useWhyNotInTeam } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { ActButton } from '../../ui/act-button.tsx'
 import { Button, IconButton } from '../../ui/button.tsx'
@@ -162,6 +162,7 @@ function Actions({ schedule, onEdit, onSwitch }: ActionsProps) {
   const whyNot = useWhyNotInTeam('editor', schedule.team)
   const { name, enabled, origin } = schedule
   const isOwned = origin === 'document' ? t('ofDocument') : null
+  if (useIsOtherTeam(schedule.team)) return null
   return (
     <div className={styles['actions']}>
       <ActButton

@@ -15,6 +15,7 @@ import { CallActions } from './call-actions.tsx'
 import { Steps } from './steps.tsx'
 import styles from './task.module.css'
 import { Workflow } from './workflow.tsx'
+import { ForEditors } from '../../app/teams.tsx'
 
 export interface CallDetailsProps {
   readonly call: TaskCallView
@@ -30,8 +31,13 @@ export function CallDetails({ call, error, refetch, children }: CallDetailsProps
   return (
     <Page
       title={call.name ?? call.id}
+      team={call.team}
       beside={<CallState state={call.state} />}
-      actions={<CallActions call={call} />}
+      actions={
+        <ForEditors>
+          <CallActions call={call} />
+        </ForEditors>
+      }
     >
       <div className={styles['subtitle']}>
         <code>{call.id}</code>

@@ -1,7 +1,7 @@
 import { RotateCw } from 'lucide-react'
 import { lazy, Suspense, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useWhyNot } from '../../api/session.ts'
+import { useIsOtherTeam, useWhyNot } from '../../api/session.ts'
 import { preferences } from '../../app/preferences.ts'
 import { loadTexts } from '../../text/texts.ts'
 import { Button, IconButton } from '../../ui/button.tsx'
@@ -38,6 +38,7 @@ export function RunAgainButton({ look = 'plain', label, whyNot, ...start }: RunA
   const { open, dialog } = useRunAgainDialog()
   const button = { icon: RotateCw, whyNot: useWhyNot('editor') ?? whyNot, onPress: () => open(start) }
   const text = label ?? t('act.again')
+  if (useIsOtherTeam()) return null
   return (
     <>
       {look === 'icon' ? (
