@@ -102,7 +102,7 @@ test('what fails always fails anew when it is run again', async () => {
   await platform.api.waitFor(id, finalStates)
   const console = await open()
   const page = await console.goto(`/runs/${id}`)
-  await page.getByRole('button', { name: 'Run again' }).click()
+  await page.getByRole('button').getByText('Run again', { exact: true }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Start' }).click()
   await hasText(nodeOf(page, 'Test: fail'), /failed ×2/)
   expect(await console.findings()).toEqual([])

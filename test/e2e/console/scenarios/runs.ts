@@ -128,14 +128,10 @@ export async function followRun(scene: Scene, creditRows: number): Promise<void>
   expect(await page.evaluate('document.getAnimations().length')).toBe(0)
   await hasText(evaluate, 'pending')
   // Events carry no outputs, so the page must repeat the read of the finished run.
-  let hasFailed = false
-  await page.route(`**/api/v1/runs/${id}`, async (route) => {
-    const response = await route.fetch()
-    if (hasFailed || (await response.json()).state !== 'succeeded') return route.fulfill({ response })
-    hasFailed = true
-    return route.fulfill({ status: 500 })
-  })
+  await page.route(`**/api/v1/runs/${id}`, (route) => route.fulfill({ status: 500 }))
   await release()
+  await page.getByRole('button', { name: 'Try again' }).waitFor()
+  await page.unrouteAll()
   await hasText(evaluate, 'succeeded')
   await hasText(slow, 'succeeded')
   await page.getByRole('button').getByText('Run again', { exact: true }).waitFor()
@@ -143,7 +139,7 @@ export async function followRun(scene: Scene, creditRows: number): Promise<void>
   // The finished run opens on its scores.
   const rows = page.getByRole('region', { name: 'Rows', exact: true })
   await expectInUpperHalf(rows.getByRole('cell').first())
-  expect(console.faults.splice(0)).toEqual([expect.stringContaining('500')])
+  expect([...new Set(console.faults.splice(0))]).toEqual([expect.stringContaining('500')])
   expect((await rows.getByRole('columnheader').allInnerTexts()).slice(0, 4)).toEqual([
     'predict_result',
     'predict_probability',

@@ -2,13 +2,13 @@ import type { AttentionItem } from '@celeriac/contracts/http'
 import { defaultTeam, roundFigures } from '@celeriac/core'
 import { Link, type LinkProps } from '@tanstack/react-router'
 import { RotateCw } from 'lucide-react'
+import { lazy, Suspense } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { useIsOtherTeam, useSession, useWhyNotInTeam } from '../../api/session.ts'
 import { Owner } from '../../app/teams.tsx'
 import { LinkButton } from '../../ui/link-button.tsx'
-import { UpstreamWarning } from '../../run/upstream-warning.tsx'
 import { errorText, warningText } from '../../text/server-text.ts'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
@@ -16,6 +16,10 @@ import { Intervals } from '../schedules/missing-intervals.tsx'
 import type { Choice } from './acknowledge-dialog.tsx'
 import { kinds } from './attention-kinds.ts'
 import styles from './home.module.css'
+
+const UpstreamWarning = lazy(async () => ({
+  default: (await import('../../run/upstream-warning.tsx')).UpstreamWarning,
+}))
 
 interface CauseProps {
   readonly item: AttentionItem
@@ -94,7 +98,11 @@ export function Cause({
             </Link>
           )}
         </p>
-        {run !== undefined && run.id === runId && <UpstreamWarning run={run} failed={operator ?? ''} />}
+        {run !== undefined && run.id === runId && (
+          <Suspense>
+            <UpstreamWarning run={run} failed={operator ?? ''} />
+          </Suspense>
+        )}
         {acknowledgement !== undefined && (
           <div className={styles['note']}>
             <span className="hint">

@@ -1,5 +1,6 @@
 import { Link } from '@tanstack/react-router'
 import { BrainCircuit, Database, Flower2, Network, Server } from 'lucide-react'
+import { lazy, Suspense } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
@@ -8,7 +9,8 @@ import { Card, Page } from '../../ui/page.tsx'
 import { Activity } from './activity.tsx'
 import { Attention } from './attention.tsx'
 import styles from './home.module.css'
-import { Results } from './results.tsx'
+
+const Results = lazy(async () => ({ default: (await import('./results.tsx')).Results }))
 
 export function HomePage() {
   const { t } = useTranslation()
@@ -20,7 +22,7 @@ export function HomePage() {
     <Page title={t('nav.home')} actions={<Capacity />}>
       {isEmpty && <FirstSteps />}
       <Attention isQuiet={isEmpty || isPending} />
-      <Results schedules={schedules.data?.items ?? []} />
+      <Suspense>{schedules.data?.items[0] && <Results schedules={schedules.data.items} />}</Suspense>
       {!isEmpty && !isPending && <Activity schedules={schedules} />}
     </Page>
   )

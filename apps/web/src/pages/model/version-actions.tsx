@@ -27,7 +27,10 @@ export function VersionActions({ model, route }: VersionActionsProps) {
   const { t: common } = useTranslation()
   const { name, version, aliases, archived_at: archived } = model
   const [alias, setAlias] = useState('')
-  const [asked, ask] = useState<string | null>(null)
+  // A question closes if the page moves to another version, as after somebody else's promotion.
+  const [question, setQuestion] = useState<{ id: string | null; version: number }>()
+  const asked = question?.version === version ? question.id : null
+  const ask = (id: string | null): void => setQuestion({ id, version })
   const mayEdit = useWhyNotInTeam('editor', model.team) === null
   const mayDelete = useWhyNotInTeam('admin', model.team) === null
   const promotion = { name, from: route.primary?.version, to: version }

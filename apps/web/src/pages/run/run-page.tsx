@@ -165,7 +165,7 @@ function LiveGraph({
             edges={graph.edges}
             notes={graph.notes}
             selected={chosen === '' ? nothing : new Set([chosen])}
-            onSelect={(ids) => choose([...ids].find((id) => id !== chosen) ?? '')}
+            onSelect={(ids) => choose([...ids].find((id) => id !== chosen) ?? [...ids][0] ?? '')}
           />
         </div>
       </OperatorMarksContext>
