@@ -115,14 +115,14 @@ test('a file that lacks a column replaces a data set only after the readers were
   await platform.api.json('POST', '/api/v1/datasets?id=50&name=loans', 'amount,grade\n1,a\n', 'text/csv')
   const read = 'read: { algo_name: read_file, params: { dataset: 50 } }'
   await registerDag(platform.api, 'scores', `schedule: '0 2 1 1 *'\ndag:\n  operator_details:\n    ${read}\n`)
-  const page = await console.goto('/datasets/50')
+  const page = await console.goto('/datasets/50?tab=details')
   await page.getByRole('link', { name: 'scores' }).nth(1).waitFor()
   await button(page, 'New file').click()
   const dialog = page.getByRole('dialog')
   const file = { name: 'loans.csv', mimeType: 'text/csv', buffer: Buffer.from('amount,rating\nmuch,a\n') }
   await dialog.locator('input[type=file]').setInputFiles(file)
   await button(dialog, 'Upload').click()
-  await dialog.getByText('The column “grade” disappears.').waitFor()
+  await dialog.getByText('Is “rating” the old “grade”?').waitFor()
   await dialog.getByText('The column “amount” changes').waitFor()
   expect(await dialog.getByRole('link', { name: 'scores' }).count()).toBe(2)
   expect(await console.findings()).toEqual([expect.stringContaining('status of 409')])

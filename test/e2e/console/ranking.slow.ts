@@ -56,6 +56,7 @@ test('a leaking winner does not replace a sound one, and is trained again withou
   await page.getByRole('button', { name: 'Leave out “delay”' }).click()
   await page.getByRole('link', { name: 'trips, version 3' }).click({ timeout: 120_000 })
   await page.getByRole('region', { name: 'Columns that matter' }).getByText('port', { exact: true }).waitFor()
+  await page.getByRole('tab', { name: 'Versions' }).click()
   await expect.poll(() => page.getByText('has warnings', { exact: true }).count()).toBe(1)
   await console.goto('/experiments')
   const doubtful = page.getByRole('row').filter({ hasText: 'has warnings' })
@@ -80,7 +81,8 @@ test('a model of another column serves only after the question, and is rolled ba
   await question.getByRole('button', { name: 'Serve version 4 anyway' }).click()
   await expect.poll(serving, { timeout: 60_000 }).toBe(4)
   await console.goto('/models/trips')
-  await page.getByRole('button', { name: 'Roll back' }).click()
+  await page.getByRole('button', { name: 'More actions' }).click()
+  await page.getByRole('menuitem', { name: 'Roll back' }).click()
   await page
     .getByRole('dialog', { name: 'Roll back trips to version 3' })
     .getByRole('button', { name: 'Roll back' })

@@ -148,7 +148,7 @@ async function askModel(reader: Reader, { look }: Tutorial): Promise<void> {
   await reader.find('button', 'Promote', reader.dialog)
   await look()
   await reader.confirm('Promote')
-  await reader.page.getByRole('region', { name: 'Versions' }).getByText('champion').waitFor()
+  await reader.page.getByRole('button', { name: 'Promote' }).first().waitFor({ state: 'detached' })
   await look('model')
   await reader.click('link', 'Try the model')
   const row = await reader.find('form', 'One row')

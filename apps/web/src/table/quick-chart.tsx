@@ -73,6 +73,7 @@ function Figure({ chart, height }: { readonly chart: TableChartView; readonly he
   const { kind, x, y, points, total, missing, other, period } = chart
   if (points.length === 0) return <Note>{t('chart.empty')}</Note>
   const title = t(`chart.${y === null ? 'counts' : kind === 'scatter' ? 'scatter' : 'means'}`, { x, y })
+  const hasBars = kind === 'counts' || kind === 'means'
   const notes = [
     t('count', { count: total }),
     period !== null && t('chart.period', { period: t(`period.${period}`) }),
@@ -82,10 +83,14 @@ function Figure({ chart, height }: { readonly chart: TableChartView; readonly he
   ]
   return (
     <>
-      <p className={styles['caption']}>
+      <p className={styles['caption']} data-bars={hasBars || undefined}>
         <strong>{title}</strong> <span className="hint">{notes.filter(Boolean).join(' · ')}</span>
       </p>
-      <Chart label={title} option={option} height={height} />
+      <Chart
+        label={title}
+        option={option}
+        height={hasBars ? Math.min(height, 48 + 24 * points.length) : height}
+      />
     </>
   )
 }

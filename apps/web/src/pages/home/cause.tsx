@@ -9,6 +9,7 @@ import { useRead } from '../../api/queries.ts'
 import { useIsOtherTeam, useSession, useWhyNotInTeam } from '../../api/session.ts'
 import { Owner } from '../../app/teams.tsx'
 import { LinkButton } from '../../ui/link-button.tsx'
+import { useCatalogFor } from '../../text/palette-words.ts'
 import { errorText, warningText } from '../../text/server-text.ts'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
@@ -147,6 +148,7 @@ function Reason({
 }) {
   const { t } = useTranslation('home')
   const { short } = useFormats()
+  useCatalogFor(message)
   if (expiresAt !== undefined) return t('kind.expiring_token.why', { at: short(expiresAt) })
   if (intervals !== undefined) return <Intervals intervals={intervals} />
   if (kind === 'failed_tasks') return [code, message].filter(Boolean).join(': ') || t('kind.failed_tasks.why')

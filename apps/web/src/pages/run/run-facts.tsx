@@ -20,6 +20,7 @@ import { spellValues } from '../../run/start/run-values.ts'
 import { StartedBy } from '../../run/started-by.tsx'
 import { StateCounts } from '../../run/state-counts.tsx'
 import { WhyRun } from '../../run/why.tsx'
+import { toPaletteWords } from '../../text/palette-words.ts'
 import { warningText, withoutCodeName } from '../../text/server-text.ts'
 import { CopyButton } from '../../ui/copy-button.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
@@ -206,7 +207,7 @@ function FirstFailure({ run, choose }: RunFactsProps) {
   const { t } = useTranslation('runs')
   const first = findFirstFailure(run)
   if (first === undefined) return null
-  const message = withoutCodeName(first.error?.message.split('\n')[0] ?? '')
+  const message = toPaletteWords(withoutCodeName(first.error?.message.split('\n')[0] ?? ''))
   return (
     <button type="button" className={styles['failure']} title={message} onClick={() => choose(first.id)}>
       <XCircle size={14} aria-hidden />
