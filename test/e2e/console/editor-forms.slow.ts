@@ -98,7 +98,7 @@ test('unreadable input is an error, 1.0 stays a float, and each click adds one w
   await page.getByRole('alert').getByText('Trees: 1e999 is too large').waitFor()
   expect(await trees.inputValue()).toBe('1e999')
 
-  // It survives a new id and another language, and a reload asks first.
+  // It survives a new id and another language, and a reload or another page asks first.
   await page.getByRole('tab', { name: 'Settings' }).click()
   const id = page.getByRole('textbox', { name: 'Id', exact: true })
   const oldId = await id.inputValue()
@@ -124,6 +124,9 @@ test('unreadable input is an error, 1.0 stays a float, and each click adds one w
   expect(await page.evaluate(() => dispatchEvent(new Event('beforeunload', { cancelable: true })))).toBe(
     false,
   )
+  await page.getByRole('link', { name: 'Home' }).click()
+  await dialog.getByText('Trees: 1e999 is too large').waitFor()
+  await dialog.getByRole('button', { name: 'Cancel' }).click()
   await trees.fill('15')
   await page.getByRole('combobox', { name: 'Features per split' }).fill('1.0')
 

@@ -23,6 +23,7 @@ import { Page } from '../../ui/page.tsx'
 import { Drawer } from './drawer.tsx'
 import styles from './editor.module.css'
 import { HeaderActions, PublishState } from './header-actions.tsx'
+import { LeaveDialog } from './leave-dialog.tsx'
 import { Notices } from './notices.tsx'
 import { PanelGrip, useChosenSize } from './panel-grip.tsx'
 import { PublishDialog } from './publish-dialog.tsx'
@@ -113,6 +114,7 @@ export function EditorFrame(props: EditorFrameProps) {
         isDraft={kept.state !== 'saved'}
         onCompare={() => setComparing(true)}
       />
+      <LeaveDialog />
       <Fault error={cancel.variables === lastRun ? cancel.error : null} />
       <TrialResultsContext value={trials.results}>
         <div className={styles['frame']} style={{ '--inspector': share && `${share}%` } as CSSProperties}>

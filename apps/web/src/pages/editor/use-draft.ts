@@ -1,7 +1,6 @@
 import { useCallback, useEffect, useRef, useState } from 'react'
 import { readDraft, type KeptDraft } from '../../canvas/drafts.ts'
 import type { Editor } from '../../canvas/editor-state.ts'
-import { listUnreadProblems } from '../../canvas/problems/unread-fields.ts'
 import { DraftWriter, type DraftState } from './draft-writer.ts'
 import type { Publishing } from './use-publishing.ts'
 
@@ -48,9 +47,7 @@ export function useDraft(editor: Editor, publishing: Publishing, opened: KeptDra
     }
     // Storing is asynchronous, and a page that unloads does not wait for it.
     const confirmLeaving = (event: BeforeUnloadEvent): void => {
-      // A draft does not hold the input that a field cannot read.
-      const hasUnread = listUnreadProblems(editor.store.getState()).length > 0
-      if (changes.current.stored === changes.current.made && !hasUnread) return
+      if (changes.current.stored === changes.current.made) return
       event.preventDefault()
       now()
     }

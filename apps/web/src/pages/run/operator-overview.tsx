@@ -14,6 +14,7 @@ import { OperatorTracking } from '../../run/tracking/operator-tracking.tsx'
 import { UpstreamWarning } from '../../run/upstream-warning.tsx'
 import { Warnings } from '../../run/warnings.tsx'
 import { WhyOperator } from '../../run/why.tsx'
+import { toPaletteWords } from '../../text/palette-words.ts'
 import { withoutCodeName } from '../../text/server-text.ts'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { Note } from '../../ui/fault.tsx'
@@ -175,7 +176,9 @@ function Attempts({ operator: { attempts }, showLog }: Omit<OperatorOverviewProp
           {
             title: t('column.says'),
             cell: ({ error }) =>
-              error === null ? '–' : `${error.exc_type ?? error.code}: ${withoutCodeName(error.message)}`,
+              error === null
+                ? '–'
+                : `${error.exc_type ?? error.code}: ${toPaletteWords(withoutCodeName(error.message))}`,
           },
           {
             title: t('panel.log'),
