@@ -61,6 +61,10 @@ export function RunImpact({ plans }: { readonly plans: readonly RunImpactView[] 
   )
 }
 
+/** The target of a data set starts with its id, which means nothing beside its name. */
+const showTarget = ({ kind, target }: PlannedEffectView): string =>
+  kind === 'dataset' ? target.replace(/^\d+ · /, '') : target
+
 interface EffectListProps {
   readonly effects: readonly PlannedEffectView[]
   readonly titleOf?: (operator: string) => string
@@ -91,7 +95,7 @@ export function EffectList({ effects, titleOf }: EffectListProps) {
             {t(`impact.kind.${effect.kind}`)}
             {effect.target !== '' && (
               <>
-                : <code>{effect.target}</code>
+                : <code>{showTarget(effect)}</code>
               </>
             )}
           </span>
