@@ -12,7 +12,7 @@ import {
 
 /** A text that stands for no value. `reason` names its message below `unreadable` in the texts. */
 export class Unreadable {
-  readonly reason: 'number' | 'json' | 'quote' | 'tooLarge' | 'needsQuotes' | 'list'
+  readonly reason: 'number' | 'json' | 'quote' | 'tooLarge' | 'needsQuotes' | 'list' | 'thousands'
   readonly text: string
 
   constructor(reason: Unreadable['reason'], text = '') {
@@ -96,6 +96,9 @@ export function readItems(text: string, types: readonly string[]): Reading {
   const items: JsonValue[] = []
   // A Chinese keyboard types a full-width comma. In a text it may be meant, but never in a number.
   const list = types.includes('string') || isReference(text) ? text : text.replaceAll('，', ',')
+  // `30,000` may be one number or two.
+  const [grouped] = /(?<![\w.])\d{1,3}(?:,\d{3})+(?!\d)/.exec(list) ?? []
+  if (grouped !== undefined && !types.includes('string')) return new Unreadable('thousands', grouped)
   for (const part of list.match(/\s*"(?:[^"\\]|\\.)*"[^,]*|[^,]+/g) ?? []) {
     const item = part.trim()
     if (item === '') continue

@@ -144,5 +144,7 @@ test('a row without a key survives an undo of other rows', () => {
 
 test('a full-width comma separates numbers, and stays in a text', () => {
   expect(readItems('8，16', ['integer', 'null'])).toEqual([8, 16])
+  expect(readItems('30,000, 80,000', ['number'])).toMatchObject({ reason: 'thousands', text: '30,000' })
+  expect(readItems('1, 500,2000,0.5,100', ['number'])).toEqual([1, 500, 2000, 0.5, 100])
   expect(readItems('甲，乙', ['string'])).toEqual(['甲，乙'])
 })
