@@ -11,6 +11,7 @@ test.each([
     { ...scores, balanced_accuracy: 0.7, beats_baseline: 1 },
     /beats .* balanced accuracy is 0.7, .* gives 0.5/,
   ],
+  [{ ...scores, accuracy: 0.767, balanced_accuracy: 0.56, beats_baseline: 1 }, /balanced accuracy is 0.56/],
   [folds, /beats .* is 1234, and always answering the mean gives 2000/],
   [{ ...folds, rmse: 3, baseline_rmse: 2, beats_baseline: 0 }, /does not clearly beat .* is 3, /],
   [{ accuracy: 1, baseline_accuracy: 1 }, /cannot be judged/],

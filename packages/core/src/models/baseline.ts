@@ -24,9 +24,9 @@ export function compareWithBaseline(metrics: Readonly<Record<string, unknown>>):
           : []
       },
     )
-    // Accuracy is better known, but a model that finds a rare label may be useful without winning on it.
+    // Accuracy is better known, but a model that finds a rare label may be useful without clearly winning on it.
     const shown = pairs.find(
-      ({ metric, score, baseline }) => metric !== 'accuracy' || beats !== 1 || score > baseline,
+      ({ metric, score, baseline }) => metric !== 'accuracy' || beats !== 1 || score > baseline + 0.01,
     )
     if (shown !== undefined) return shown
   }
