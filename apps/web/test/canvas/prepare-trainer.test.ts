@@ -61,3 +61,9 @@ test.each([
 ])('%s with %j is offered nothing', (algorithm, params) => {
   expect(findUnprepared(graphOf(algorithm, params), 'train', columns)).toBeNull()
 })
+
+test('an id is left out although filling has made it a float', () => {
+  const all = [...columns, { name: 'EmployeeID', type: 'number', nulls: 0 }]
+  const found = findUnprepared(graphOf('random_forest', { target: 'left' }), 'train', all)
+  expect(planSteps(found, [sample('EmployeeID', 900, 900)]).leftOut).toEqual(['EmployeeID'])
+})

@@ -78,7 +78,10 @@ export function planSteps(found: Unprepared, samples: readonly ColumnSample[]): 
   const largestFirst = samples.toSorted((a, b) => b.sampled_rows - a.sampled_rows)
   const all = candidates.flatMap((column) => {
     const sample = largestFirst.find((each) => each.columns.some(({ name }) => name === column.name))
-    return withKinds([column], null, sample ?? { sampled_rows: 0, columns: [] })
+    // Filling with the mean turns whole numbers into floats, and an id must still be recognized after that.
+    const asRead = column.type === 'number' ? { ...column, type: 'integer' as const } : column
+    const kinds = withKinds([asRead], null, sample ?? { sampled_rows: 0, columns: [] })
+    return kinds.map(({ kind }) => ({ ...column, kind }))
   })
   const { features } = selectFeatures(all, takes, named)
   const used = new Set([...labels, ...features.map(({ name }) => name)])
