@@ -298,13 +298,15 @@ test('a failure replaces the latest result and shows its upstream warning, and a
   )
   await trigger('succeeded')
   await upload('&replace=true', '?')
-  const { id } = await trigger('failed')
   await call('PUT', 'teams/risk')
   await call('POST', 'teams/risk/moves', { objects: [{ kind: 'dag', name: 'large' }] })
   const user = { username: 'outsider', password: 'a long enough password' }
   await call('POST', 'users', { ...user, role: 'editor' })
   const console = await open({}, (await call('POST', 'auth/login', user)).token)
   const page = await console.goto('/')
+  await results(page).getByText('from an earlier file of amounts').waitFor()
+  const { id } = await trigger('failed')
+  await console.goto('/')
   const warning = /^Earlier, read warned: .*"amount"/
   const [cause, result] = [causes, results].map((list) => list(page).filter({ hasText: 'large' }))
   await cause.getByText(warning).waitFor()

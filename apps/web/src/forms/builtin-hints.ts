@@ -17,6 +17,7 @@ const hints: readonly (readonly [RegExp, JsonObject])[] = [
   [/^group_by\.aggregates$/, columnTo('functions')],
   [/^binning\.edges$/, { ...columnTo('edges'), ...prominent }],
   [/^binning\.keep_original$/, prominent],
+  [/^binning\.(?:y_col|target|columns|exclude|method)$/, { 'x-last': true }],
   [/^fill_missing\.strategies$/, columnTo('strategy')],
   [/^label_encode\.template$/, columnTo('values')],
   [/^model_\w+\.class_weight$/, { 'x-key': 'label', 'x-value': 'weight' }],

@@ -39,9 +39,11 @@ export function Port({ operator, port, slot, count, side, rows = null, children 
   )
   const verdict = from === null || whyNot === null ? undefined : verdictOf(from, whyNot)
   const { x, width } = placePort(slot, count)
-  // One or two names can grow with their text, away from each other.
-  const maxWidth = count > 2 ? width : `${width / textSizes.usual}em`
-  const translate = count === 2 ? `calc(max(0px, 50% - ${width / 2}px) * ${2 * slot - 1})` : 'none'
+  // The first name, and the second of two, can grow with their text, away from the others.
+  const isCrowded = count > 2 && slot > 0
+  const maxWidth = isCrowded ? width : `${width / textSizes.usual}em`
+  const translate =
+    count > 1 && !isCrowded ? `calc(max(0px, 50% - ${width / 2}px) * ${2 * slot - 1})` : 'none'
   // Naming the only table of an operator would add nothing.
   const name = count === 1 && port.name === 'table' ? null : port.label
   return (
@@ -51,7 +53,8 @@ export function Port({ operator, port, slot, count, side, rows = null, children 
       position={side === 'in' ? Position.Top : Position.Bottom}
       className={styles['port'] ?? ''}
       style={{ left: x, translate }}
-      data-left={(count === 2 && slot === 0) || undefined}
+      data-left={(count > 1 && slot === 0) || undefined}
+      data-crowded={isCrowded || undefined}
       data-type={port.types[0]}
       data-spare={(port.isSpare === true && verdict !== null) || undefined}
       data-fit={verdict === undefined ? undefined : verdict === null ? 'yes' : 'no'}

@@ -28,7 +28,11 @@ export function Measures({ metrics, positive, baselineLabel }: MeasuresProps) {
           key={name}
           title={`${name} = ${value}${isKnownMeasure(name) ? `\n${t(`meaning.${name}`)}` : ''}`}
         >
-          <dt>{isKnownMeasure(name) ? t(`measure.${name}`) : name}</dt>
+          <dt>
+            {isKnownMeasure(name)
+              ? t(`measure.${name}`)
+              : name.split(/(?<=_)/).flatMap((part, at) => [part, <wbr key={at} />])}
+          </dt>
           <dd>
             {number(value)}
             <PositiveLabel label={measuredLabel(name, positive)} />

@@ -32,7 +32,8 @@ export function toPaletteWords(message: string): string {
   // A Python exception is about code, which has the engine's names.
   if (/\w(?:Error|Exception)\b/.test(message.replaceAll(/"[^"]*"/g, ''))) return message
   const isAboutColumn = /\b(?:column|feature|key)s? "/.test(message)
-  return nameAlgorithms(isAboutColumn ? nameTypes(message) : message)
+  const plain = message.replace(/x_cols \(x_cols is also called features\)$/, 'the features')
+  return nameAlgorithms(isAboutColumn ? nameTypes(plain) : plain)
 }
 
 function nameAlgorithms(message: string): string {

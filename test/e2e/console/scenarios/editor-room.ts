@@ -17,7 +17,7 @@ dag:
     fill: [summary, columns]
     columns: [split]
     split: [{ target: train, source_index: 0 }]
-    summary: [sorted]
+    summary: [bands]
   operator_details:
     clients: { algo_name: read_file, params: { dataset: 40 }, coordinate: { x: 0, y: 0 } }
     bills: { algo_name: read_file, params: { dataset: 40 }, coordinate: { x: 214, y: 0 } }
@@ -27,7 +27,7 @@ dag:
     adults: { algo_name: filter, params: { expression: MARRIAGE > 0 }, coordinate: { x: 214, y: 285 } }
     fill: { algo_name: fill_missing, params: { columns: [AGE] }, coordinate: { x: 214, y: 380 } }
     summary: { algo_name: group_by, params: { keys: [MARRIAGE] }, coordinate: { x: 107, y: 475 } }
-    sorted: { algo_name: sort, params: { by: [{ column: MARRIAGE }] }, coordinate: { x: 107, y: 570 } }
+    bands: { algo_name: binning, params: { edges: { MARRIAGE: [1] } }, coordinate: { x: 107, y: 570 } }
     columns: { algo_name: select_columns, params: { include: [AGE, next_month] }, coordinate: { x: 321, y: 475 } }
     split: { algo_name: split, params: { test: 0.2 }, coordinate: { x: 321, y: 570 } }
     train: { algo_name: logistic_regression, params: { target: next_month }, coordinate: { x: 321, y: 665 } }

@@ -71,6 +71,9 @@ function Result({ dag }: { readonly dag: string }) {
         </span>
       )}
       {latest !== undefined && latest.state !== 'succeeded' && <State state={latest.state} />}
+      {run.data?.replaced_datasets?.[0] && (
+        <Tag tone="warn">{t('results.outdated', run.data.replaced_datasets[0])}</Tag>
+      )}
       {isDoubtful === true && <Tag tone="warn">{t('results.doubtful')}</Tag>}
       <span>
         <Fault error={grid.error ?? run.error} />
@@ -108,9 +111,9 @@ function ResultTable({ place, isNamed }: ResultTableProps) {
   return (
     <>
       <Fault error={download.error} />
-      <span className="hint">{output.data.rows !== null && t('results.rows', { count })}</span>
       <Button look="quiet" icon={Download} isDisabled={download.isPending} onPress={() => download.mutate()}>
-        {t('common:action.download')} {isNamed && name}
+        {t('common:action.download')} {isNamed && name}{' '}
+        <span className="hint">{output.data.rows !== null && t('results.rows', { count })}</span>
       </Button>
     </>
   )
