@@ -1,8 +1,9 @@
 /** Documents in the editor: nothing is lost, nobody is overwritten, and text stays text. */
-import { creditDocument, dataSet } from '@celeriac/testkit'
+import { creditDocument } from '@celeriac/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Console, startBrowser } from '../../support/browser.ts'
+import { uploadCredit } from '../../support/credit-data.ts'
 import { newestOf, operatorNamed, publish, registerDag, runTrial } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
 import {
@@ -20,10 +21,7 @@ let browser: Browser
 beforeAll(async () => {
   browser = await startBrowser()
   platform = await Platform.create('embedded').then((created) => created.start())
-  await platform.api.uploadFile(
-    'id=40&name=credit&rename=default.payment.next.month:next_month',
-    dataSet('UCI_Credit_Card'),
-  )
+  await uploadCredit(platform.api, 1_000)
 })
 afterAll(async () => {
   await browser?.close()

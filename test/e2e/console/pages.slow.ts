@@ -1,10 +1,11 @@
 /** Every page of the console, with something on it, in both languages and themes. */
-import { creditDocument, dataSet } from '@celeriac/testkit'
+import { creditDocument } from '@celeriac/testkit'
 import { gzipSync } from 'node:zlib'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../../support/api-client.ts'
 import { Console, startBrowser, type Look } from '../../support/browser.ts'
+import { uploadCredit } from '../../support/credit-data.ts'
 import { Platform } from '../../support/platform.ts'
 
 let platform: Platform
@@ -20,10 +21,7 @@ const open = (look?: Look): Promise<Console> =>
 beforeAll(async () => {
   browser = await startBrowser()
   platform = await Platform.create('embedded').then((created) => created.start())
-  await platform.api.uploadFile(
-    'id=40&name=credit&rename=default.payment.next.month:next_month',
-    dataSet('UCI_Credit_Card'),
-  )
+  await uploadCredit(platform.api, 1_000)
   const runs = [
     await platform.api.submit(creditDocument()),
     await platform.api.submit(creditDocument()),
