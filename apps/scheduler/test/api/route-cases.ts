@@ -1,6 +1,5 @@
 import { newId } from '@celeriac/runtime'
 import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { ownPassword } from './a-token.ts'
 import { chainDocument, type CallOptions, type Harness } from './api-harness.ts'
 import { attentionRouteCases, causeAttention } from './attention-route-cases.ts'
@@ -200,23 +199,6 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
       ['a form without a file', 400, { type: 'multipart/form-data; boundary=x', body: '--x--\r\n' }],
       ['a compressed body', 415, { ...csv('a\n1\n'), headers: { 'content-encoding': 'gzip' } }],
       ['too much', 413, csv(`a\n${'1\n'.repeat(150_000)}`)],
-    ],
-  },
-  previewWorkbook: {
-    good: () => ({
-      path: '/api/v1/datasets/sheets',
-      status: 200,
-      options: {
-        type: 'application/octet-stream',
-        body: readFileSync(
-          new URL('../../../../packages/tabular/test/formats/files/report.xlsx', import.meta.url),
-        ),
-      },
-    }),
-    bad: [
-      ['nothing', 415, {}],
-      ['an empty file', 422, csv('')],
-      ['a file that is no workbook', 422, csv('a\n1\n')],
     ],
   },
   listDatasets: { good: () => ({ path: '/api/v1/datasets', status: 200 }) },

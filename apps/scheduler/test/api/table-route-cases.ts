@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { encodeJson } from '@celeriac/contracts'
 import { randomUUID } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -62,6 +63,23 @@ const ofDataset = (rest: string): RouteCase => ({
 })
 
 export const tableRouteCases = {
+  previewWorkbook: {
+    good: () => ({
+      path: '/api/v1/datasets/sheets',
+      status: 200,
+      options: {
+        type: 'application/octet-stream',
+        body: readFileSync(
+          new URL('../../../../packages/tabular/test/formats/files/report.xlsx', import.meta.url),
+        ),
+      },
+    }),
+    bad: [
+      ['nothing', 415, {}],
+      ['an empty file', 422, { type: 'text/csv', body: '' }],
+      ['a file that is no workbook', 422, { type: 'text/csv', body: 'a\n1\n' }],
+    ],
+  },
   getOutputChart: ofOutput('chart?x=a'),
   exportOutput: ofOutput('export'),
   getDatasetRows: ofDataset('rows'),

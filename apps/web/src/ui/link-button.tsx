@@ -24,12 +24,6 @@ export const LinkButton = ({ to, params, search, icon: Icon, look = 'plain', chi
 )
 
 /** A file that the server sends: the browser saves it, without the page holding it. */
-export const DownloadLink = ({ href, children }: { readonly href: string; readonly children: ReactNode }) => (
-  <a href={href} download className={styles['button']}>
-    {children}
-  </a>
-)
-
 export function saveFile(href: string): void {
   Object.assign(document.createElement('a'), { href, download: '' }).click()
 }
