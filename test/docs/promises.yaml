@@ -1191,7 +1191,7 @@ elsewhere:
       - test/e2e/console/editor-and-models.journey.ts > a DAG is built with the mouse, published and run
       - test/e2e/console/tutorial.journey.ts > the tutorial leads to a served model without a finding, and names only controls on its way
       - test/e2e/console/runs.journey.ts > a run is followed on its graph to its end; then its log, rows and charts are there
-      - test/e2e/console/runs.journey.ts > what failed is a click away with its error and log, and is run again from there
+      - test/e2e/console/runs.journey.ts > a failed run opens on its error, has its log a click away, and is run again from there
       - test/e2e/console/runs.journey.ts > markup in logs, names, columns and cells stays text
       - test/e2e/console/editor-and-models.journey.ts > a model is trained by the form, promoted, and answers for a row
       - test/e2e/console/editor-and-models.journey.ts > an upload from the browser shows the errors of a bad file, and stores a good one

@@ -55,6 +55,7 @@ test('answers name no team until a second one exists, and then everything belong
     return showing.filter((_, index) => /"teams?":("default"|\[)/.test(JSON.stringify(answers[index]?.body)))
   }
   await call({ operationId: 'createSchedule', method: 'post' })
+  await routeCases['getTaskCall']!.before?.(world)
   expect(await listNaming()).toEqual([])
   await api.call('PUT', '/api/v1/teams/growth')
   expect(await listNaming()).toEqual(showing)
