@@ -35,7 +35,7 @@ async function signIn(reader: Reader, { server, token, folder, look }: Tutorial)
     return stdout.trim()
   }
   await celeriac('init', 'credit', folder, '--data-only')
-  // A reader whose link has expired is told how to get another.
+  // The sign-in page explains how to get a new link.
   await page.goto(server)
   await (await reader.find('form', 'Sign in')).getByText('celeriac console').waitFor()
   await look()
