@@ -39,16 +39,12 @@ test('with the last node frozen, all work goes on', async () => {
 test('nothing that was accepted is lost, and the queues that were made meanwhile have all three members', () =>
   loaded.expectNothingLost(2))
 
-test('predictions and placed operators went through renamed queues, and relays have their policy', async () => {
+test('predictions and placed operators went through renamed queues', async () => {
   const renamed = (output = '') => output.split('\n').filter((line) => line.includes('it gets a new name'))
   expect(renamed(loaded.platform.schedulers[0]?.process.output).join()).toContain('celeriac.predict.reply.')
   expect(loaded.platform.workers.flatMap(({ output }) => renamed(output)).join()).toContain(
     'celeriac.worker.all@test',
   )
-  const relays = (await loaded.listQueues('type', 'policy')).filter((line) =>
-    line.includes('celeriac.relay.'),
-  )
-  expect(relays).toEqual([expect.stringMatching(/\tquorum\tceleriac-relays$/)])
 })
 
 test('a Celery worker shares the quorum queue, which keeps a task through 25 redeliveries', async () => {

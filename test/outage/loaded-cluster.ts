@@ -27,8 +27,7 @@ export class LoadedCluster {
   async start({ usedNodes }: { readonly usedNodes: number }): Promise<void> {
     this.#postgres = await OwnPostgres.start()
     this.cluster = await OwnRabbitCluster.start({ settings: ['net_ticktime = 10'] })
-    // The last command only lists the queues.
-    for (const command of readDocumentedCommands().slice(0, -1)) await this.cluster.node(0).ctl(...command)
+    for (const command of readDocumentedCommands()) await this.cluster.node(0).ctl(...command)
     const services = { amqpUrl: this.cluster.url(0, virtualHost), databaseUrl: this.#postgres.url }
     this.platform = await Platform.create('distributed', { services })
     const { databaseUrl, topology } = this.platform
@@ -112,7 +111,11 @@ export class LoadedCluster {
     const loads = [...this.#loads]
     print(`ended well: ${loads.map(([name, { done }]) => `${name} ${done.length}`).join(', ')}`)
     expect(loads.flatMap(([name, { lost }]) => lost.map((error) => `${name}: ${error}`))).toEqual([])
-    const late = (await this.listQueues('members')).filter((line) => /\.late\d/.test(line))
+    const queues = await this.listQueues('members', 'type', 'policy')
+    // Without this policy a failover drops relayed calls, but only those in transit, so the loads may miss it.
+    const relays = queues.filter((line) => line.includes('celeriac.relay.'))
+    expect(relays).toEqual([expect.stringMatching(/\tquorum\tceleriac-relays$/)])
+    const late = queues.filter((line) => /\.late\d/.test(line))
     expect(late.map((line) => line.match(/@localhost/g)?.length)).toEqual(Array(lossCount).fill(3))
   }
 

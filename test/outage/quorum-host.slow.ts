@@ -19,7 +19,7 @@ let app: Celeriac
 beforeAll(async () => {
   postgres = await OwnPostgres.start()
   cluster = await OwnRabbitCluster.start({ size: 1 })
-  for (const command of readDocumentedCommands().slice(0, -1)) await cluster.node(0).ctl(...command)
+  for (const command of readDocumentedCommands()) await cluster.node(0).ctl(...command)
   // A managed service adds a policy like this one.
   await cluster
     .node(0)
@@ -94,7 +94,8 @@ dag:
 })
 
 test("the guide's policies apply beside one of a managed service", async () => {
-  const listed = await cluster.node(0).ctl(...readDocumentedCommands().at(-1))
+  const [listing] = readDocumentedCommands('docs/reference/operations.md', '### RabbitMQ')
+  const listed = await cluster.node(0).ctl(...listing)
   expect(listed).toMatch(/^celery\tceleriac-tasks\t/m)
   for (const queue of ['dead-letter', 'events.0', 'history', 'history.events'])
     expect(listed).toContain(`celeriac.${queue}\tceleriac-keeps\t`)
