@@ -174,7 +174,7 @@ test('files of runs that this database never knew are nobody`s business', async 
 test('entries of the audit log go by their own time, over batches', async () => {
   await harness.database.sql(
     `insert into audit_log (id, at, actor_kind, actor_name, action, outcome, details)
-     select gen_random_uuid(), now() - (396 + n) * interval '1 day', 'session', 'ann', 'run.submit', 'ok', '{}' from generate_series(1, 8) n`,
+     select gen_random_uuid(), now() - (396.5 + n) * interval '1 day', 'session', 'ann', 'run.submit', 'ok', '{}' from generate_series(1, 8) n`,
   )
   const retention = harness.retention({ batches: { ...defaultBatches, auditEntries: 2 } })
   expect((await retention.preview()).counts).toMatchObject({ auditEntries: 5 })
