@@ -1,4 +1,4 @@
-// `npm run lock`: writes package-lock.json anew from the package.json files alone. Plain `npm install` beside an existing
+// `npm run lock`: updates package-lock.json from the package.json files, in an empty folder. Plain `npm install` beside an existing
 // node_modules leaves out the optional packages of other platforms, and `npm ci` then refuses the lock file. The root's own
 // dependencies, which the package `celeriac` is installed with, are those of its workspaces: they are written here too.
 import { execFileSync } from 'node:child_process'
@@ -14,7 +14,9 @@ writeFileSync(join(root, 'package.json'), `${JSON.stringify(manifest, null, 2)}\
 
 const directory = mkdtempSync(join(tmpdir(), 'celeriac-lock-'))
 try {
-  const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*package.json', '.npmrc'], {
+  // The old lock keeps its pins. Without it, the root takes the newest zod and each workspace gets a copy of its own.
+  const inputs = ['*package.json', 'package-lock.json', '.npmrc']
+  const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard', ...inputs], {
     cwd: root,
     encoding: 'utf8',
   })
