@@ -53,7 +53,8 @@ function describeRun(): string {
 
 const fillPages = (table: string, summary: string) =>
   Object.entries({ 'README.md': summary, 'docs/benchmarks.md': table }).map(([page, text]) => ({
-    path: values.quick ? join('test/bench/results', basename(page)) : page,
+    // The site and the check of links would take any Markdown file for a page.
+    path: values.quick ? join('test/bench/results', `${basename(page)}.txt`) : page,
     text: replaceTable(readFileSync(join(root, page), 'utf8'), text),
   }))
 
