@@ -93,6 +93,7 @@ test('the console registers a folder', async () => {
   await open.waitFor()
   expect(await console.findings()).toEqual([])
   await open.click()
+  await page.getByRole('tab', { name: 'Versions' }).click()
   await page.getByRole('region', { name: 'Versions' }).getByText('candidate').waitFor()
   await console.close()
 })

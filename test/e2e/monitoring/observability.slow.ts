@@ -1,5 +1,6 @@
 /** Metrics, readiness and logs of real services, while their broker and their database come and go. */
 import { deviations, parseExposition, TcpProxy, valueOf, type MetricFamily } from '@celeriac/testkit'
+import { streakMetricTable } from '@celeriac/runtime'
 import { schedulerMetrics } from '@celeriac/scheduler'
 import { workerMetrics } from '@celeriac/worker'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -28,10 +29,20 @@ const document = JSON.stringify({
   },
 })
 
+/** A streak has only the labels of its subject, and Prometheus reads the others as empty. */
+function fillStreakLabels(family: MetricFamily): MetricFamily {
+  const streak = Object.values(streakMetricTable).find(({ name }) => family.name === `celeriac_${name}`)
+  const empty = Object.fromEntries(Object.keys(streak?.labels ?? {}).map((label) => [label, '']))
+  return {
+    ...family,
+    samples: family.samples.map((each) => ({ ...each, labels: { ...empty, ...each.labels } })),
+  }
+}
+
 async function scrape(url: string): Promise<readonly MetricFamily[]> {
   const response = await fetch(`${url}/metrics`)
   expect(response.status).toBe(200)
-  return parseExposition(await response.text())
+  return (await parseExposition(await response.text())).map(fillStreakLabels)
 }
 
 interface ReadinessAnswer {
