@@ -84,7 +84,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(before.api, old) : null
     const finishTraining = hasTeams(old) ? await leaveOwnTraining(before.api) : null
     const recorded = hasTeams(old) ? await recordPredictions(before.api) : []
-    const checkRecords = hasEditions(old) ? await leaveRecords(before.api) : null
+    const checkRecords = hasEditions(old) ? await leaveRecords(before.api, old) : null
     const checkCatalog = hasTeams(old) ? await leaveCatalog(before.api) : null
     await running.stop()
     await rename(directory, moved)

@@ -41,6 +41,7 @@ import { leaveAppendedRows } from './receipts.ts'
 import {
   command,
   hasEditions,
+  hasLocks,
   hasTeams,
   hasWorkflows,
   oldVersion,
@@ -128,6 +129,14 @@ async function untilOwned(scheduler: Service, isEnough: (partitions: number) => 
   log(`${scheduler.label} owns ${partitions} partitions`)
 }
 
+/** Waits for a scheduler to mark the broker, and returns when one last found a new broker. */
+const readBrokerChange = (): Promise<unknown> =>
+  until(async () => {
+    const [row] = await sql('select calls_doubted_at::text as at from installation where has_broker_marker')
+    if (row === undefined) throw new Error('the broker has no marker')
+    return row.at
+  })
+
 async function work(old: Version, env: Readonly<Record<string, string>>): Promise<void> {
   const start = async (version: Version, args: readonly string[], more = {}): Promise<Service> => {
     const service = await Service.start(version, args, { ...env, ...more })
@@ -156,6 +165,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const finishDurableCalls = hasEditions(old) ? await leaveDurableCalls(old, servers, start) : null
   await submit(oldScheduler, 3)
   await makeSchedules(apiOf(oldScheduler))
+  // From 0.6.0, the very first start counts as a change of broker.
+  const brokerChange = hasLocks(old) ? await readBrokerChange() : null
 
   const upgraded = await command(thisVersion, ['migrate'], env)
   if (upgraded.code !== 0) throw new Error(upgraded.output)
@@ -164,13 +175,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const newScheduler = await start(thisVersion, ['scheduler'])
   const newWorker = await start(thisVersion, worker)
   await untilOwned(newScheduler, (owned) => owned === 4)
-  if (hasWorkflows(old)) {
-    const kept = await until(async () => {
-      const [row] = await sql('select calls_doubted_at as at from installation where has_broker_marker')
-      return row ?? Promise.reject(new Error('the broker has no marker'))
-    })
-    if (kept.at !== null) throw new Error('the upgrade was taken for a new broker')
-  }
+  if (hasWorkflows(old) && (await readBrokerChange()) !== brokerChange)
+    throw new Error('the upgrade was taken for a new broker')
   await submit(oldScheduler, 1)
   await submit(newScheduler, 1)
   await resubmitDocuments(apiOf(oldScheduler), apiOf(newScheduler))

@@ -2,6 +2,7 @@
 import { expect } from 'vitest'
 import type { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
+import { hasLocks, type Version } from './version.ts'
 
 type Check = (now: ApiClient) => Promise<void>
 
@@ -19,7 +20,7 @@ const documentOf = (name: string, operators: object, edges = {}) => ({
 })
 
 /** The returned function checks that this version shows the old release's records, and goes on from them. */
-export async function leaveRecords(old: ApiClient): Promise<Check> {
+export async function leaveRecords(old: ApiClient, version: Version): Promise<Check> {
   for (const length of [50, 400]) {
     const rows = Array.from({ length }, (_, n) => `${n},${n * 2}\n`).join('')
     await old.json('POST', '/api/v1/datasets?id=90&name=kept&replace=true', `a,b\n${rows}`, 'text/csv')
@@ -29,6 +30,7 @@ export async function leaveRecords(old: ApiClient): Promise<Check> {
     await leaveHeldFiring(old),
     await leaveStaleRun(old),
     await leaveLoggedModel(old),
+    ...(hasLocks(version) ? [await leaveBandedModel(old)] : []),
   ]
   await post(old, 'worker-pauses', { kind: 'label', name: 'rack=7', reason: 'repairs' })
   await old.json('PUT', '/api/v1/teams/sealed', '{"private":true}')
@@ -138,5 +140,31 @@ async function leaveLoggedModel(old: ApiClient): Promise<Check> {
     expect(await countLabels(now)).toBe(1)
     await measure(now, 2)
     expect(await countLabels(now)).toBe(2)
+  }
+}
+
+/** Leaves a model that is served with named bands, and its DAG, which takes a lock. */
+async function leaveBandedModel(old: ApiClient): Promise<Check> {
+  const operators = {
+    read: { ...read, lock: 'kept' },
+    bands: { algo_name: 'binning', params: { edges: { a: [99, 299] } } },
+    encode: { algo_name: 'one_hot', params: { columns: ['a'] } },
+    train: { algo_name: 'linear_regression', params: { target: 'b' } },
+    deploy: { algo_name: 'deploy', params: { name: 'banded' } },
+  }
+  const edges = { read: ['bands'], bands: ['encode'], encode: ['train'], train: ['deploy'] }
+  await postDocument(old, 'dags', documentOf('bands', operators, edges))
+  const train = async (api: ApiClient) => finish(api, await post(api, 'dags/kept-bands/runs'))
+  const requireMeans = async (api: ApiClient) => {
+    const rows = [{ a: 99 }, { a: 100 }, { a: 300 }]
+    const { predictions } = await post(api, 'models/banded/predict?version=1', { rows })
+    // The model answers with the mean of `b` in each band, which is near 100, 400 and 700.
+    expect(predictions.map((each) => Math.round(each.predict_result / 100))).toEqual([1, 4, 7])
+  }
+  await train(old)
+  await requireMeans(old)
+  return async (now) => {
+    await requireMeans(now)
+    await train(now)
   }
 }

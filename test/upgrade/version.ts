@@ -32,6 +32,10 @@ export const hasTeams = ({ folder }: Version): boolean =>
 export const hasEditions = ({ folder }: Version): boolean =>
   existsSync(join(folder, 'packages/store/migrations/0061_model_verdicts.sql'))
 
+/** Whether it has locks, named bands and tags of calls, as releases from 0.6.0 do. */
+export const hasLocks = ({ folder }: Version): boolean =>
+  existsSync(join(folder, 'packages/store/migrations/0065_locks.sql'))
+
 /** Copies a module of tasks into the version's folder, where it imports that version. */
 export function placeModule({ folder }: Version, name: string): string {
   const file = join(folder, '.cache', name)
