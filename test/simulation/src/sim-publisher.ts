@@ -24,6 +24,8 @@ export interface ServerMood {
   readonly lossChance: () => number
   /** Whether it confirms the message and then loses it. */
   readonly swallows?: (message: OutgoingMessage) => boolean
+  /** Is told when it has lost so many heartbeats in a row that the worker is as good as cut off. */
+  readonly onSilenced?: () => void
   /** Until when it takes no messages. */
   readonly blockedUntil: () => number
 }
@@ -39,6 +41,8 @@ export interface SimBrokerDeps {
 export const answerTimeoutMs = 10_000
 /** Frames that a batch is sent in at most: the connection may break between them. */
 const framesPerBatch = 3
+/** A lease lasts four seconds, so the fourth heartbeat comes too late to renew it. */
+const beatsWithinLease = 3
 
 interface Batch {
   readonly messages: readonly OutgoingMessage[]
@@ -53,6 +57,7 @@ export class SimPublisher {
   readonly #waiting: Batch[] = []
   readonly #sent = new Set<Batch>()
   #connection: SimConnection | null = null
+  #lostBeats = 0
 
   constructor(deps: SimBrokerDeps) {
     this.#deps = deps
@@ -127,7 +132,12 @@ export class SimPublisher {
     const { network, mood, random, watch, process } = this.#deps
     const isBroadcast = message.exchange !== ''
     if (!isBroadcast && random.chance(mood.rejectChance())) return 'rejected'
-    if (isBroadcast && message.mandatory === false && random.chance(mood.lossChance())) return 'confirmed'
+    const isLost = isBroadcast && message.mandatory === false && random.chance(mood.lossChance())
+    if (message.routingKey === 'worker.heartbeat') {
+      this.#lostBeats = isLost ? this.#lostBeats + 1 : 0
+      if (this.#lostBeats >= beatsWithinLease) mood.onSilenced?.()
+    }
+    if (isLost) return 'confirmed'
     if (mood.swallows?.(message) === true) return 'confirmed'
     const times = !isBroadcast && random.chance(mood.repeatChance()) ? 2 : 1
     let outcome: PublishOutcome = 'unknown'

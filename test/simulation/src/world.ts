@@ -25,6 +25,8 @@ import { drawWeather, latency, type Weather } from './weather.ts'
 type Tell = (what: () => string) => void
 
 const topology: Topology = buildTopology()
+/** The scheduler may need this long to act on a worker's silence. */
+const verdictMs = 4_000
 
 export class World {
   readonly seed: number
@@ -148,6 +150,7 @@ export class World {
         rejectChance: chance('rejectChance'),
         repeatChance: chance('repeatChance'),
         lossChance: chance('broadcastLossChance'),
+        onSilenced: () => this.workers.find(({ life }) => life?.process === process)?.trouble(verdictMs),
         blockedUntil: () => this.blockedUntil,
         swallows: (message) => this.messageLoss.swallows(message),
       },

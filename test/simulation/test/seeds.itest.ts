@@ -60,6 +60,10 @@ test('copies of a message that kills its worker are gone in the end, though they
   expect((await simulateSeed(580)).violation).toBeNull()
 })
 
+test('a worker whose heartbeats are all lost may lose its lease', async () => {
+  expect((await simulateSeed(63_019_373)).violation).toBeNull()
+})
+
 test('a message that kills one worker after the other is not taken for lost', async () => {
   expect((await simulateSeed(5_049)).violation).toBeNull()
 })
