@@ -71,6 +71,9 @@ TRANSFORMS = {
     "tfidf": [{"columns": ["note"]}],
     "trim_text": [{"columns": ["city"], "case": "upper"}],
 }
+BINNING = PACKAGE / "transforms/binning.py"
+if BINNING.exists() and "class Bands" in BINNING.read_text():  # It came with 0.6.0.
+    TRANSFORMS["binning"].append({"edges": {"amount": [30, 60]}})
 # These have no input for a transform, so `derive` applies theirs.
 DERIVED = {"flag_rows", "replace_values", "split_column", "trim_text"}
 CUSTOM_TRAINER = """

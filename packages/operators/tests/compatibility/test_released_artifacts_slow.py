@@ -74,6 +74,9 @@ def test_the_latest_release_reads_what_this_code_writes(tmp_path):
     kinds = {json.loads(file.read_text())["kind"] for file in tmp_path.rglob("transform.json")}
     assert kinds == set(transforms.KINDS) - {"as_trained"}  # That one is stored in a deployment's sidecar.
     answers, errors = read_with(unpack_release(LATEST, tmp_path), tmp_path)
+    if LATEST == "0.5.0":  # It has no named bands, and must say so.
+        assert 'transform kind "bands" is not known' in errors["binning-1 applied"]
+        errors = {case: error for case, error in errors.items() if not case.startswith("binning-1 ")}
     assert errors == {}
     assert list_differences(answers, expected) == {}
 
