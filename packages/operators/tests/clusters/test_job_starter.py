@@ -4,6 +4,7 @@ import contextlib
 import functools
 import http.server
 import json
+import socket
 import subprocess
 import sys
 import threading
@@ -92,6 +93,19 @@ def test_a_missing_package_is_named_and_not_tried_again(folder):
     error = read(folder, "outcome")["error"]
     assert error["message"].startswith("the package scikit-learn is not installed for /")
     assert error["retryable"] is False
+
+
+@pytest.mark.parametrize(("is_alive", "code"), [(True, "TASK_FAILED"), (False, "TASK_PROCESS_DIED")])
+def test_an_operator_that_outlives_the_driver_of_spark_blames_it(folder, monkeypatch, is_alive, code):
+    with socket.socket() as gateway:
+        gateway.bind(("127.0.0.1", 0))
+        if is_alive:
+            gateway.listen()
+        monkeypatch.setenv("PYSPARK_GATEWAY_PORT", str(gateway.getsockname()[1]))
+        run(pack(folder, "raise OSError('no answer')"))
+    error = read(folder, "outcome")["error"]
+    assert (error["code"], error["retryable"]) == (code, True)
+    assert error["message"].endswith("no answer")
 
 
 def test_a_machine_without_the_artifact_store_says_so(folder):

@@ -142,4 +142,16 @@ def _failure(error: BaseException) -> dict[str, Any]:
             f"the package {package} is not installed for {sys.executable} on {socket.gethostname()}; "
             'install it on the machines of the cluster, or set "python" of the platform'
         )
+    elif failure["code"] in ("TASK_FAILED", "EXECUTOR_UNAVAILABLE") and _has_driver_died():
+        failure["code"] = "TASK_PROCESS_DIED"
+        failure["message"] = f"Spark's driver died, and the operator then failed: {failure['message']}"
     return failure
+
+
+def _has_driver_died() -> bool:
+    """This process outlives the JVM of `spark-submit` for a moment, in which its calls fail in many ways."""
+    try:
+        socket.create_connection(("127.0.0.1", int(os.environ["PYSPARK_GATEWAY_PORT"])), timeout=1).close()
+    except (KeyError, ValueError, OSError) as error:
+        return isinstance(error, ConnectionRefusedError)
+    return False
