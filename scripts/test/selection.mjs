@@ -47,11 +47,20 @@ export const shards = {
 }
 
 /**
- * Integration tests that try many combinations of our own rules. They are not repeated on other versions of Node.js,
- * because their neighbours use the same parts of it.
+ * Integration tests of our own rules. They are not repeated on other versions of Node.js, because the repeated tests of
+ * servers, processes, streams and time zones use the same parts of it.
  */
-const exhaustive =
-  /(\.prop|-model|\/every-route[\w-]*|\/api\/paths|\/(starts|simulation\/test)\/[\w-]+)\.itest\.ts$/
+const ownRules = [
+  /(\.prop|-model|\/every-route[\w-]*|\/api\/paths|\/(starts|simulation\/test)\/[\w-]+)\.itest\.ts$/,
+  /^apps\/scheduler\/test\/(accounts|dags|housekeeping|iris|models|runs|tasks)\/(?!sso|run-events|silent-)/,
+  /^apps\/cli\/test\/(data|tasks)\//,
+  /^packages\/(core|engine|task-history)\/|^packages\/store\/test\/(pglite\.|task-history\/)/,
+  /^packages\/queue\/test\/(canvas|failures|history|identity|limits|outbox|result|revocation)\//,
+  /^packages\/(serving\/test\/rows|workflows\/test\/dags)\//,
+  /^examples\/|^test\/(model-check\/|runner\/|reading\/random-)/,
+]
+
+const isAboutOwnRules = (path) => path.endsWith('.itest.ts') && ownRules.some((pattern) => pattern.test(path))
 
 /** @returns {TestFile | null} null if the file is no test */
 export function classify(path) {
@@ -67,7 +76,7 @@ export function findTests(root) {
     .flatMap((path) => classify(path) ?? [])
   const repeat = (pattern, tier) =>
     tests
-      .filter(({ path }) => pattern.test(path) && !exhaustive.test(path))
+      .filter(({ path }) => pattern.test(path) && !isAboutOwnRules(path))
       .map(({ path }) => ({ path, part: 'other-node', tier }))
   // task-faults covers the heartbeat thread, which depends on Node.js's sockets.
   return [
