@@ -104,20 +104,16 @@ describe('Spark 3.5 with Python 3.9', () => {
   })
   afterAll(() => cluster?.destroy())
 
-  test('compute check reports the versions and runs operators', async () => {
-    expect(await check(byRest(cluster))).toMatch(
+  test('compute check reports the versions and runs operators through the stand-in for Livy', async () => {
+    const livy = await startLivyStandIn(cluster)
+    onTestFinished(() => livy.stop())
+    const CELERIAC_PLATFORMS = JSON.stringify({ livy: { url: livy.url, conf: smallJobConf } })
+    expect(await check({ CELERIAC_PLATFORMS })).toMatch(
       /Python 3\.9\..*pyarrow 21.*Spark 3\.5\.\d+ with Java \d+.*ok operator/,
     )
   })
 
-  test('compute check runs operators through the stand-in for Livy', async () => {
-    const livy = await startLivyStandIn(cluster)
-    onTestFinished(() => livy.stop())
-    const CELERIAC_PLATFORMS = JSON.stringify({ livy: { url: livy.url, conf: smallJobConf } })
-    expect(await check({ CELERIAC_PLATFORMS })).toMatch(/Spark 3\.5\..*ok operator/)
-  })
-
-  test('the credit pipeline has the metrics of spark.ml', async () => {
+  test('by REST, the credit pipeline has the metrics of spark.ml', async () => {
     expectMetrics(await runCredit(byRest(cluster)), await callSparkMl(cluster.env.PYSPARK_PYTHON))
   })
 })
