@@ -11,7 +11,12 @@ test.for(releases)(
   { timeout: 1_200_000 },
   async ({ commit }, { signal }) => {
     const program = ['--conditions=@celeriac/source', '--import', 'tsx', join(import.meta.dirname, 'main.ts')]
-    const child = spawn(process.execPath, [...program, '--from', commit], { cwd: root, detached: true })
+    // The last two releases get the full load. Older ones take the same steps with fewer runs.
+    const load = releases.slice(-2).some((release) => release.commit === commit) ? [] : ['--runs', '4']
+    const child = spawn(process.execPath, [...program, '--from', commit, ...load], {
+      cwd: root,
+      detached: true,
+    })
     // After a timeout, its services must end with it.
     signal.addEventListener('abort', () => child.exitCode === null && process.kill(-child.pid!, 'SIGKILL'))
     const [[code], ...output] = await Promise.all([

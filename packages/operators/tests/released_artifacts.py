@@ -8,6 +8,7 @@ import datetime
 import importlib
 import json
 import os
+import re
 import sys
 import traceback
 import uuid
@@ -220,9 +221,12 @@ def use(root, action, *given):
     return deployment.predict(json.loads(make_orders(2, 20)[names].to_json(orient="records")))
 
 
-def read(root, name):
+def read(root, name, pattern=""):
+    """Uses the cases whose names match the pattern."""
     answers, errors = {}, {}
     for case, recipe in json.loads((root / "written.json").read_text()).items():
+        if not re.match(pattern, case):
+            continue
         try:
             answers[case] = use(root, *recipe)
         except Exception:

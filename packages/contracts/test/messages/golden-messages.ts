@@ -12,6 +12,7 @@ export const commits = [
   '304f33d8',
   '85b453b2',
   '318a9b3f',
+  'af1f31ab',
 ] as const
 export type GoldenMessage = JsonObject & { readonly body: JsonObject }
 
@@ -104,7 +105,7 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'operator task with forms': decodeAttempt,
   'sensitive task failed': contracts.decodeTaskCallback,
   'sensitive result': (delivery) => contracts.decodeResultMessage(delivery, () => true),
-  // These came with release 0.6.0.
+  // These were first recorded for af1f31ab.
   'locking task': decodeAttempt,
   'renew lock request': contracts.decodeControlMessage,
   'renew lock reply': ({ body }) => contracts.decodeJson(body),

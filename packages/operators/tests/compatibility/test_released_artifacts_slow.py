@@ -37,9 +37,9 @@ def run_with(sources, *arguments):
     assert ended.returncode == 0, ended.stderr
 
 
-def read_with(sources, root):
+def read_with(sources, root, pattern=""):
     """Returns the answers and the errors, each by the name of its case."""
-    run_with(sources, "read", root, "read")
+    run_with(sources, "read", root, "read", pattern)
     found = json.loads((root / "read.json").read_text())
     return found["answers"], found["errors"]
 
@@ -48,15 +48,26 @@ def write_with(sources, root):
     """Returns the writer's own answers."""
     run_with(sources, "write", root)
     has_views = (sources / "celeriac/artifacts/views.py").exists()
-    answers, errors = read_with(sources, root)
+    answers, errors = read_with(sources, root, "(?!.* deployed again)")
     assert errors == {}
     assert all(answers.values())
     assert any(not any(view.parent.glob("*.parquet")) for view in root.rglob("_view")) == has_views
-    return answers
+    # A model that is deployed again must answer as its first deployment did.
+    return answers | {case.replace(" served", " deployed again"): rows for case, rows in answers.items()}
 
 
 def list_differences(answers, expected):
     return {case: (rows[0], expected[case][0]) for case, rows in answers.items() if rows != expected[case]}
+
+
+def check_that_the_custom_model_needs_the_table_of_moved_modules(root):
+    copy = shutil.copytree(CURRENT, root / "without-finder")
+    with (copy / "celeriac/moved.py").open("a") as file:
+        file.write("def install_finder(): pass\n")
+    answers, errors = read_with(copy, root, "custom|model_linear")
+    assert answers
+    assert set(errors) == CUSTOM_CASES
+    assert all("No module named 'celeriac.training'" in error for error in errors.values())
 
 
 @pytest.mark.parametrize("version", RELEASES)
@@ -65,6 +76,8 @@ def test_the_artifacts_of_a_release_give_the_answers_that_it_gave(version, tmp_p
     answers, errors = read_with(CURRENT, tmp_path)
     assert errors == {}
     assert list_differences(answers, expected) == {}
+    if version == "0.1.0":
+        check_that_the_custom_model_needs_the_table_of_moved_modules(tmp_path)
 
 
 def test_the_latest_release_reads_what_this_code_writes(tmp_path):
@@ -74,21 +87,8 @@ def test_the_latest_release_reads_what_this_code_writes(tmp_path):
     kinds = {json.loads(file.read_text())["kind"] for file in tmp_path.rglob("transform.json")}
     assert kinds == set(transforms.KINDS) - {"as_trained"}  # That one is stored in a deployment's sidecar.
     answers, errors = read_with(unpack_release(LATEST, tmp_path), tmp_path)
-    if LATEST == "0.5.0":  # It has no named bands, and must say so.
-        assert 'transform kind "bands" is not known' in errors["binning-1 applied"]
-        errors = {case: error for case, error in errors.items() if not case.startswith("binning-1 ")}
     assert errors == {}
     assert list_differences(answers, expected) == {}
-
-
-def test_the_custom_model_needs_the_table_of_moved_modules(tmp_path):
-    run_with(unpack_release("0.1.0", tmp_path), "write", tmp_path)
-    copy = shutil.copytree(CURRENT, tmp_path / "without-finder")
-    with (copy / "celeriac/moved.py").open("a") as file:
-        file.write("def install_finder(): pass\n")
-    _, errors = read_with(copy, tmp_path)
-    assert set(errors) == CUSTOM_CASES
-    assert all("No module named 'celeriac.training'" in error for error in errors.values())
 
 
 def test_every_local_trainer_and_transform_has_a_case():
