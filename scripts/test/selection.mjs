@@ -55,7 +55,8 @@ const ownRules = [
   /^apps\/scheduler\/test\/(accounts|dags|housekeeping|iris|models|runs|tasks)\/(?!sso|run-events|silent-)/,
   /^apps\/cli\/test\/(data|tasks)\//,
   /^packages\/(core|engine|task-history)\/|^packages\/store\/test\/(pglite\.|task-history\/)/,
-  /^packages\/queue\/test\/(canvas|failures|history|identity|limits|outbox|result|revocation)\//,
+  /^packages\/queue\/test\/(canvas|failures|history|identity|limits|outbox|revocation)\//,
+  /^packages\/queue\/test\/result\/(?!\w+-connection\.|redis\.|rpc\.)/,
   /^packages\/(serving\/test\/rows|workflows\/test\/dags)\//,
   /^examples\/|^test\/(model-check\/|runner\/|reading\/random-)/,
 ]
