@@ -1,7 +1,6 @@
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { readCosts } from './scripts/test/budget.mjs'
 import { findTests } from './scripts/test/selection.mjs'
 
 // Unit tests never touch a service. Integration, end-to-end and chaos tests get their services' URLs from
@@ -64,22 +63,16 @@ const project = (name: string, order: number, options: object = {}) => ({
   },
 })
 
-/** Costly files first and small files last, so that no worker is left alone with a long file at the end. */
+/** The short integration tests run last, so that no worker is left alone with a long file at the end. */
 class SmallFilesLast extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const isSmall = ({ project: { name } }: TestSpecification): number => Number(name === 'integration')
-    const costs = readCosts(import.meta.dirname)
-    const costOf = ({ moduleId }: TestSpecification): number =>
-      costs.get(relative(import.meta.dirname, moduleId)) ?? 0
     const orderOf = ({ project: { config } }: TestSpecification): number => config.sequence.groupOrder
     const sorted = await super.sort(files)
     // A project's files stay together, because a worker restarts when the project changes.
     return sorted.toSorted(
       (a, b) =>
-        orderOf(a) - orderOf(b) ||
-        isSmall(a) - isSmall(b) ||
-        a.project.name.localeCompare(b.project.name) ||
-        costOf(b) - costOf(a),
+        orderOf(a) - orderOf(b) || isSmall(a) - isSmall(b) || a.project.name.localeCompare(b.project.name),
     )
   }
 }

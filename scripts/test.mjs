@@ -1,6 +1,6 @@
 // `npm test`: installs the packages, starts private servers, runs the tests and says how many passed. Its options are in
 // test/plan.mjs; `--help` prints them.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, delimiter, join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'
@@ -8,7 +8,6 @@ import { ensurePython } from './python-env.mjs'
 import { findMissing, findProgram } from './requirements.mjs'
 import { isGiven, openServers, serverNames } from './services.mjs'
 import { requireOperatorSystem } from './system.mjs'
-import { reviewCosts } from './test/budget.mjs'
 import { readMachineSeconds, startMeter, takeChildSeconds } from './test/cpu-time.mjs'
 import { environmentOf, seedOf } from './test/environment.mjs'
 import { repeatingVersions } from './test/other-node.mjs'
@@ -16,11 +15,11 @@ import { planOf } from './test/plan.mjs'
 import { runChecks } from './test/run-checks.mjs'
 import { runVitest } from './test/run-vitest.mjs'
 import { classify } from './test/selection.mjs'
-import { adviseOn, rankFiles, summarize } from './test/summary.mjs'
+import { adviseOn, summarize } from './test/summary.mjs'
 import { ensureTools, optionalPrograms } from './test/tools.mjs'
 
 requireOperatorSystem('npm test')
-const { files, without, isStrict, isLarge, withChecks, shouldRecord, minutes, next, tier } = await planOf(
+const { files, without, isStrict, isLarge, withChecks, minutes, next, tier } = await planOf(
   process.argv.slice(2),
 )
 const parts = [...new Set(files.map(({ part }) => part))]
@@ -117,12 +116,9 @@ if (isInterrupted) process.exit(130)
 process.off('exit', noteEarlyEnd)
 // A test that found one server and lacked the next was stopped before it could clean up.
 const hadAllServers = !wanted.some((name) => missing.includes(name))
-const costs = rankFiles(steps).map(([file, seconds]) => `${seconds.toFixed(1)}\t${file}\n`)
-writeFileSync(join(root, '.cache', 'test-costs.tsv'), costs.join(''))
 const { text, hasPassed } = summarize(steps, {
   isStrict,
   next,
-  budget: reviewCosts(root, steps, { shouldRecord }),
   leftovers: hadAllServers ? leftovers : [],
   total: { seconds: process.uptime(), cpuSeconds: takeMachineSeconds() },
 })
@@ -141,7 +137,7 @@ async function vitest(chosen, node) {
     ? env.NODE_EXTRA_CA_CERTS
     : undefined
   const options = { files: chosen, report, env: { ...env, PATH, NODE_EXTRA_CA_CERTS }, node: node?.program }
-  await run(name, async () => ({ ...(await runVitest(options)), isRepeat: node?.isNear === false }))
+  await run(name, () => runVitest(options))
 }
 
 async function pytest(name, interpreter, processes) {

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '../install.mjs'
-import { isCalibrated } from './budget.mjs'
 import { findTests, parts, selectShard, shards, tiers } from './selection.mjs'
 import { optionalPrograms } from './tools.mjs'
 
@@ -28,7 +27,6 @@ ${Object.entries(parts)
   --shard NAME   one shard of test:slow: ${Object.keys(shards).join(', ')}
   --without A,B  leave out the tests that need these: ${optionalPrograms.join(', ')}
   --large        the tests of large things alone, with a file of a gigabyte
-  --record       write the CPU time of each file that passes to test/costs.tsv
   --list         print the selected tests and run none
   --help
 
@@ -39,7 +37,7 @@ TEST_SEED=N draws other examples for the property tests, TEST_SEED=random new on
 /**
  * Ends the process where the options ask for help or make no sense.
  *
- * @returns {Promise<{ files: import('./selection.mjs').TestFile[], without: string[], isStrict: boolean, isLarge: boolean, withChecks: boolean, shouldRecord: boolean, minutes?: number, next?: string, tier: import('./selection.mjs').Tier }>}
+ * @returns {Promise<{ files: import('./selection.mjs').TestFile[], without: string[], isStrict: boolean, isLarge: boolean, withChecks: boolean, minutes?: number, next?: string, tier: import('./selection.mjs').Tier }>}
  *   `isStrict`: nothing may be left out. `next` names the command of the next tier.
  */
 export async function planOf(args) {
@@ -72,14 +70,12 @@ export async function planOf(args) {
     await new Promise((done) => process.stdout.write(list, done))
     process.exit(0)
   }
-  if (values.record) checkRecording({ isNarrowed, isLarge: values.large === true })
   return {
     files,
     without,
     isStrict: Boolean(values.ci || values.all || values.slow || shard),
     isLarge: values.large === true,
     withChecks: values.checks === true,
-    shouldRecord: values.record === true,
     tier,
     ...(!isNarrowed && { minutes: minutes[tier], next: nextTier[tier] }),
   }
@@ -97,7 +93,6 @@ function parseOptions(args) {
         slow: { type: 'boolean' },
         ci: { type: 'boolean' },
         checks: { type: 'boolean' },
-        record: { type: 'boolean' },
         list: { type: 'boolean' },
         all: { type: 'boolean' },
         large: { type: 'boolean' },
@@ -107,15 +102,6 @@ function parseOptions(args) {
   } catch (error) {
     return end(2, `${error.message}\n\n${usage}`)
   }
-}
-
-/** @param {{ isNarrowed: boolean, isLarge: boolean }} run */
-function checkRecording({ isNarrowed, isLarge }) {
-  if (process.platform !== 'linux')
-    end(2, '--record needs Linux, which reports the CPU time of child processes')
-  if (isLarge) end(2, '--record cannot be combined with --large, which belongs to no tier')
-  if (isNarrowed && !isCalibrated(root))
-    end(2, '--record needs the speed of this processor. Run `npm test` once to measure it.')
 }
 
 function checkChoice(option, value, choices) {

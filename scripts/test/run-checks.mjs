@@ -6,9 +6,6 @@ import { waitForExit } from './cpu-time.mjs'
 /** Arguments of `npm run`. */
 const checks = [['lint'], ['typecheck'], ['lint:python'], ['lint:unused'], ['format']]
 
-const toCommand = (script) => `npm run ${script.join(' ')}`
-export const checkNames = checks.map(toCommand)
-
 /**
  * Runs one check after the other. A failure is printed at once, and the remaining checks still run.
  *
@@ -18,7 +15,7 @@ export async function runChecks({ scripts = checks, cwd = root, log = console.lo
   const failures = []
   const costs = {}
   for (const script of scripts) {
-    const name = toCommand(script)
+    const name = `npm run ${script.join(' ')}`
     const child = spawn('nice', ['-n', '10', 'npm', 'run', '--silent', ...script], {
       cwd,
       // Each further thread of the linter would work out the same types again.
@@ -34,14 +31,12 @@ export async function runChecks({ scripts = checks, cwd = root, log = console.lo
     if (status !== 0) failures.push({ name, message: output.trim().split('\n').slice(-30).join('\n') })
   }
   const cpuSeconds = Object.values(costs).reduce((sum, seconds) => sum + seconds, 0)
-  const incomplete = failures.map(({ name }) => name)
   return {
     passed: scripts.length - failures.length,
     failures,
     skipped: [],
     leftOut: [],
     costs,
-    incomplete,
     cpuSeconds,
   }
 }

@@ -22,7 +22,7 @@ export async function runPytest({ python, processes, files, seed, report, env })
 
 /** A test that is skipped with the reason `needs NAME` counts as left out. */
 export function readJunit(xml) {
-  const outcome = { passed: 0, failures: [], skipped: [], leftOut: [], costs: {}, incomplete: [] }
+  const outcome = { passed: 0, failures: [], skipped: [], leftOut: [], costs: {} }
   const parser = sax.parser(true)
   let name, file, hasPassed, message, text
   parser.ontext = (more) => (text += more)
@@ -37,7 +37,6 @@ export function readJunit(xml) {
   }
   parser.onclosetag = (tag) => {
     if (tag === 'testcase' && hasPassed) outcome.passed++
-    else if (tag === 'testcase' && file !== null) outcome.incomplete.push(file)
     if (!['failure', 'error', 'skipped'].includes(tag)) return
     hasPassed = false
     // The reason for skipping a whole file is only in the text.

@@ -2,10 +2,9 @@
 import { installCommand } from '../requirements.mjs'
 
 /**
- * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[], costs?: Record<string, number>, incomplete?: string[], cpuSeconds?: number, isRepeat?: boolean }} Outcome
+ * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[], costs?: Record<string, number>, cpuSeconds?: number }} Outcome
  *   `skipped` has the names of tests. `leftOut` has, for each test, the requirement that it lacked. `costs` has the
- *   CPU seconds of each file, and `incomplete` the files in which not every test passed. `isRepeat` marks a run on
- *   another major version of Node.js.
+ *   CPU seconds of each file.
  */
 
 /** @param {Outcome | null} outcome null if the program wrote no report @returns {Outcome} */
@@ -25,11 +24,11 @@ export function adviseOn(missing) {
 
 /**
  * @param {readonly (Outcome & { name: string, seconds: number })[]} steps
- * @param {{ isStrict: boolean, leftovers: readonly string[], total?: { seconds: number, cpuSeconds: number }, next?: string, budget?: readonly string[] }} run
- *   `isStrict`: a test that is left out has failed. `budget` has lines that compare the costs with their table.
+ * @param {{ isStrict: boolean, leftovers: readonly string[], total?: { seconds: number, cpuSeconds: number }, next?: string }} run
+ *   `isStrict`: a test that is left out has failed.
  * @returns {{ text: string, hasPassed: boolean }}
  */
-export function summarize(steps, { isStrict, leftovers, total, next, budget = [] }) {
+export function summarize(steps, { isStrict, leftovers, total, next }) {
   const leftOut = steps.flatMap((step) => step.leftOut)
   const missing = [...new Set(leftOut)].toSorted()
   const failures = steps.flatMap((step) => [
@@ -45,7 +44,6 @@ export function summarize(steps, { isStrict, leftovers, total, next, budget = []
     ...failures.map((failure) => `FAILED ${failure}`),
     '',
     ...listCostliestFiles(steps),
-    ...budget,
     '  time   CPU s',
     ...steps.map((step) => formatRow(step, `${step.name}: ${step.passed} tests`)),
     ...(total ? [formatRow(total, 'in all, with the servers and other work on this machine')] : []),
@@ -60,7 +58,7 @@ export function summarize(steps, { isStrict, leftovers, total, next, budget = []
 }
 
 /** @returns {[file: string, cpuSeconds: number][]} the costliest first. A file that ran twice has the sum. */
-export function rankFiles(steps) {
+function rankFiles(steps) {
   const sums = new Map()
   for (const [file, seconds] of steps.flatMap(({ costs = {} }) => Object.entries(costs)))
     sums.set(file, (sums.get(file) ?? 0) + seconds)
@@ -69,12 +67,9 @@ export function rankFiles(steps) {
 
 function listCostliestFiles(steps) {
   const rows = rankFiles(steps)
-    .filter(([, seconds]) => seconds >= 10)
-    .slice(0, 20)
+    .slice(0, 10)
     .map(([file, seconds]) => `${formatCpu(seconds)}  ${file}`)
-  return rows.length === 0
-    ? []
-    : ['   CPU s  costliest files (all are in .cache/test-costs.tsv)', ...rows, '']
+  return rows.length === 0 ? [] : ['   CPU s  costliest files', ...rows, '']
 }
 
 const formatRow = ({ seconds, cpuSeconds }, label) =>

@@ -36,11 +36,9 @@ export default class {
 
   onTestRunEnd(files, unhandledErrors) {
     const failures = unhandledErrors.map((error) => describeFailure('unhandled error', [error]))
-    const outcome = { passed: 0, failures, skipped: [], leftOut: [], costs: {}, incomplete: [] }
+    const outcome = { passed: 0, failures, skipped: [], leftOut: [], costs: {} }
     for (const file of files) {
       outcome.costs[file.relativeModuleId] = file.meta().cpuSeconds ?? 0
-      if (!file.ok() || [...file.children.allTests('skipped')].length > 0)
-        outcome.incomplete.push(file.relativeModuleId)
       const nameOf = ({ fullName }) => [file.relativeModuleId, fullName].filter(Boolean).join(' > ')
       // A file that does not load, or a hook that throws, has no failed test.
       for (const suite of [file, ...file.children.allSuites()])

@@ -42,13 +42,12 @@ test('vitest reports as left out only the tests that a missing program stopped',
   writeFileSync(join(cwd, 'd.test.mjs'), sample.split('test.skip')[0])
   const env = { ...process.env, TEST_MISSING: 'RabbitMQ,Redis', CELERIAC_TEST_REPORT: join(cwd, 'report') }
   spawnSync(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), 'run'], { cwd, env })
-  const { failures, costs, incomplete, ...rest } = JSON.parse(readFileSync(env.CELERIAC_TEST_REPORT, 'utf8'))
+  const { failures, costs, ...rest } = JSON.parse(readFileSync(env.CELERIAC_TEST_REPORT, 'utf8'))
   expect({ ...rest, leftOut: rest.leftOut.toSorted() }).toEqual({
     passed: 4,
     leftOut: ['RabbitMQ', 'RabbitMQ', 'Redis', 'Redis'],
     skipped: ['a.test.mjs > is skipped'],
   })
-  expect(incomplete.toSorted()).toEqual(['a.test.mjs', 'b.test.mjs', 'd.test.mjs'])
   expect(costs['a.test.mjs']).toBeGreaterThan(0)
   expect(new Set(failures.map(({ name }) => name))).toEqual(
     new Set(['a.test.mjs > a broken hook', 'a.test.mjs > a failure > stays one', 'b.test.mjs']),
@@ -69,7 +68,6 @@ test("pytest's report tells left-out tests from skipped and failed ones", () => 
     leftOut: ['MariaDB', 'OpenMP'],
     skipped: ['t > 2'],
     costs: { 't.py': 1.5 },
-    incomplete: ['u.py'],
     failures: [{ name: 't > 3', message: 'a < b' }],
   })
 })
@@ -102,11 +100,13 @@ test.each([
   expect([text.split('\n').at(-1), hasPassed]).toEqual([`5 passed, ${failed} failed`, false])
 })
 
-test('the summary has the CPU time of each part, and the costliest files of all parts', () => {
+test('the summary has the CPU time of each part, and the ten costliest files of all parts', () => {
+  const small = Object.fromEntries(Array.from({ length: 9 }, (_, index) => [`small${index}`, index + 1]))
   const steps = [
-    { ...step, leftOut: [], seconds: 61, cpuSeconds: 70, costs: { cheap: 1, twice: 20, once: 30 } },
+    { ...step, leftOut: [], seconds: 61, cpuSeconds: 70, costs: { ...small, twice: 20, once: 30 } },
     { ...step, leftOut: [], name: 'again', costs: { twice: 20 } },
   ]
   const { text } = summarize(steps, { isStrict: false, leftovers: [] })
-  expect(text).toMatch(/ 40 {2}twice\n +30 {2}once\n\n.*\n +1:01 +70 {2}unit: 5 tests\n +0:01 +- {2}again/)
+  expect(text).toMatch(/ 40 {2}twice\n +30 {2}once\n +9 {2}small8\n/)
+  expect(text).toMatch(/ 2 {2}small1\n\n.*\n +1:01 +70 {2}unit: 5 tests\n +0:01 +- {2}again/)
 })
