@@ -1360,7 +1360,6 @@ elsewhere:
       - packages/store/test/migrate.itest.ts > the previous schema is migrated with its rows
       - packages/store/test/rules.itest.ts > the rules folder defines exactly the functions and triggers of a migrated database
       - apps/scheduler/test/upgrade/released-database.itest.ts > a database of d37ee63 keeps its runs and schedules, and goes on with them
-      - apps/scheduler/test/upgrade/live-migration.itest.ts > live runs go on through the migration under an old scheduler, and a new one takes them over and ends them
   - says: ['The packages install, and the demo and the README work']
     tests:
       - test/install/install.journey.ts > two that need the Python environment at once make one, and the demo runs in it

@@ -4,11 +4,24 @@
  */
 import { migrate } from '@celeriac/store'
 import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
-import { readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { BeatHarness } from '../../../../packages/workflows/test/beat/beat-harness.ts'
 import { EngineHarness } from '../../../../packages/engine/test/engine-harness.ts'
-import { migrateTo } from './old-scheduler.ts'
+
+const folder = new URL('../../../../packages/store/migrations/', import.meta.url)
+
+/** The schema up to the migration of this number, noted as versions before `schema_migrations.kind` noted it. */
+async function migrateTo(database: TestDatabase, last: string): Promise<void> {
+  await database.sql(
+    'create table schema_migrations (name text primary key, applied_at timestamptz(3) not null)',
+  )
+  const files = (await readdir(folder)).filter((file) => file.endsWith('.sql') && file.slice(0, 4) <= last)
+  for (const file of files.toSorted()) {
+    await database.sql(await readFile(new URL(file, folder), 'utf8'))
+    await database.sql('insert into schema_migrations values ($1, now())', [file.slice(0, -'.sql'.length)])
+  }
+}
 
 async function releasedDatabase(commit: string, lastMigration: string): Promise<TestDatabase> {
   const database = await createTestDatabase({ isMigrated: false })
