@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as celeriac from '@celeriac/tasks'
 import { expect, test } from 'vitest'
-import { readComments } from '../surface/export-comments.ts'
+import { readComments } from './export-comments.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const read = (...path) => readFileSync(join(...path), 'utf8')

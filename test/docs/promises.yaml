@@ -1347,9 +1347,9 @@ elsewhere:
       - packages/operators/tests/artifact_store/test_artifact_store_unit.py
       - packages/operators/tests/artifact_store/test_s3_store_journey.py
       - packages/executors/test/local/conformance.itest.ts
-  - says: [Released interfaces stay]
+  - says: [A program that follows the manual of the last release keeps working]
     tests:
-      - test/surface/surface.test.ts > the public surface of $version still exists
+      - test/surface/surface.test.ts > everything that the manual of the last release shows still exists
       - apps/cli/test/released-exports/values.test.ts > %s exports every value of the release
       - packages/operators/tests/compatibility/test_released_surface_unit.py > test_released_names_and_signatures_still_exist
   - says: [Messages and data of earlier releases are still read]

@@ -2,54 +2,37 @@ import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { releases } from '../upgrade/releases.ts'
-import { addRelease, parseReleased, releasedFile } from './released-surface.ts'
-import { describeSurface, findBreaks, omitPrivateExports } from './surface.ts'
+import { describeSurface, findBreaks, omitUndocumented, releasedFile } from './surface.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const current = await describeSurface(root)
-const surfaces = parseReleased(readFileSync(releasedFile, 'utf8'))
+const released = readFileSync(releasedFile, 'utf8')
+  .trimEnd()
+  .split('\n')
+  .filter((line) => !/^(#|python) /.test(line))
 
-test('the list of releases and the recorded surfaces agree', () => {
-  expect(new Set(surfaces.keys())).toEqual(new Set(releases.map(({ version }) => version)))
+test('everything that the manual of the last release shows still exists', () => {
+  const advice =
+    'If users gain from the break, delete each removed line from test/surface/released.txt, add each added one, and put the upgrade step in CHANGELOG.md'
+  expect(findBreaks(released, current), advice).toEqual([])
 })
 
-test('recording a release repeats no fact, and leaves earlier releases as they were', () => {
-  const text = addRelease('# 1 2\na\nb\n\n# 1\nc\n', '3', ['a', 'c', 'd'])
-  expect(text).toBe('# 1 2 3\na\n\n# 1 2\nb\n\n# 1 3\nc\n\n# 3\nd\n')
-  expect(Object.fromEntries(parseReleased(text))).toEqual({
-    1: ['a', 'b', 'c'],
-    2: ['a', 'b'],
-    3: ['a', 'c', 'd'],
-  })
-  expect(() => addRelease(text, '3', ['a'])).toThrow('already recorded')
+test('workers of the last release are sent no default of a parameter that they would refuse', async () => {
+  const known = new Set(released)
+  const unknown = (await loadAlgorithms([builtinAlgorithmsDir()]))
+    .all()
+    .filter(({ algo_name: name }) => known.has(`algorithm ${name}`))
+    .flatMap(({ algo_name: name, params }) =>
+      Object.entries(params.properties)
+        .filter(([, spec]) => spec.default !== undefined && !spec['x-omit-default'] && !spec['x-ui'])
+        .map(([param]) => `accepts ${name} params.${param}`),
+    )
+    .filter((line) => !known.has(line))
+  expect(unknown).toEqual([])
 })
-
-test.each(releases)('the public surface of $version still exists', ({ version }) => {
-  const released = surfaces.get(version)!.filter((line) => !line.startsWith('python '))
-  expect(findBreaks(released, current)).toEqual([])
-})
-
-test.each(releases)(
-  'workers of $version are sent no default of a parameter that they would refuse',
-  async ({ version }) => {
-    const released = new Set(surfaces.get(version))
-    const unknown = (await loadAlgorithms([builtinAlgorithmsDir()]))
-      .all()
-      .filter(({ algo_name: name }) => released.has(`algorithm ${name}`))
-      .flatMap(({ algo_name: name, params }) =>
-        Object.entries(params.properties)
-          .filter(([, spec]) => spec.default !== undefined && !spec['x-omit-default'] && !spec['x-ui'])
-          .map(([param]) => `accepts ${name} params.${param}`),
-      )
-      .filter((line) => !released.has(line))
-    expect(unknown).toEqual([])
-  },
-)
 
 test.each([
   'export celeriac Celeriac#task',
-  'export @celeriac/broker ExecutorName',
   'route GET /api/v1/runs',
   'returns GET /api/v1/runs/{id} 200.submitted_by',
   'flag worker --queues',
@@ -60,7 +43,7 @@ test.each([
   expect(findBreaks(current, without)).toEqual([`removed: ${line}`])
 })
 
-test('a release records the entry points of the package, without workspaces and internal names', () => {
+test('a release records only the exports that the manual names', () => {
   const offered = [
     'export celeriac Celeriac#task',
     'export celeriac TaskOptions',
@@ -70,14 +53,9 @@ test('a release records the entry points of the package, without workspaces and 
     'export celeriac/testing createTestQueue',
     'route GET /api/v1/runs',
   ]
-  const hidden = [
-    'export @celeriac/broker ExecutorName',
-    'export @celeriac/tasks Celeriac',
-    'export celeriac createTaskWorker',
-    'export celeriac QueueHandle#purgeLimited',
-  ]
+  const hidden = ['export celeriac/contracts instantSchema']
   expect(current).toEqual(expect.arrayContaining([...offered, ...hidden]))
-  expect(omitPrivateExports(root, [...offered, ...hidden])).toEqual(offered)
+  expect(omitUndocumented(root, [...offered, ...hidden])).toEqual(offered)
 })
 
 test('a new required field is a break, unless it is inside a new object', () => {

@@ -3,18 +3,15 @@
  * every line, and requires no request field that the earlier one did not. The lines about Python come from
  * packages/operators/tests/python_surface.py, and pytest checks them.
  *
- * A release records only the exports that `omitPrivateExports` keeps. Releases up to 0.3.0 recorded those of every
- * workspace, so `describeSurface` still lists them all.
- *
- * `npm run surface -- [CHECKOUT]` adds the checkout's version to `released.txt`.
+ * `npm run surface` replaces `released.txt` with the surface of this checkout, limited to what the manual shows.
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { listInternalMembers, readComments } from './export-comments.ts'
-import { addRelease, releasedFile } from './released-surface.ts'
+
+export const releasedFile = join(import.meta.dirname, 'released.txt')
 
 const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'))
 const load = (...path) => import(pathToFileURL(join(...path)).href)
@@ -23,7 +20,7 @@ export async function describeSurface(root: string): Promise<string[]> {
   const [cli, scheduler, worker] = await Promise.all(
     ['cli', 'scheduler', 'worker'].map((app) => load(root, 'apps', app, 'src/index.ts')),
   )
-  const { errorCodes, warningCodes = {} } = await load(root, 'packages/core/src/index.ts')
+  const { errorCodes, warningCodes } = await load(root, 'packages/core/src/index.ts')
   const runtime = await load(root, 'packages/runtime/src/index.ts')
   const schemas = {
     scheduler: scheduler.schedulerConfigSchema,
@@ -47,53 +44,29 @@ export async function describeSurface(root: string): Promise<string[]> {
   return [...new Set<string>(lines)].toSorted()
 }
 
-/** Keeps an export only if it belongs to an entry point of the package `celeriac` and is not marked `@internal`. */
-export function omitPrivateExports(root: string, lines: readonly string[]): string[] {
-  const { name: shipped, exports } = readJson(join(root, 'package.json'))
-  const commentsByEntry = new Map<string, ReturnType<typeof readComments>>()
-  for (const [subpath, { '@celeriac/source': source }] of Object.entries(exports))
-    if (source !== undefined)
-      commentsByEntry.set(`${shipped}${subpath.slice(1)}`, readComments(root, join(root, source)))
-  const internalMembers = new Set(listInternalMembers(join(root, 'packages/queue/src')))
+/** Drops the exports that the manual never names. Its generated pages show every other kind of fact. */
+export function omitUndocumented(root: string, lines: readonly string[]): string[] {
+  const pages = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
+    .filter((page) => page.endsWith('.md') && !/^(contributing|node_modules)\b/.test(page))
+    .map((page) => join(root, 'docs', page))
+  const words = new Set(
+    [join(root, 'README.md'), ...pages].flatMap((page) => readFileSync(page, 'utf8').match(/\w+/g) ?? []),
+  )
   return lines.filter((line) => {
-    const [kind, entry, name, member] = line.split(/[ #]/)
-    if (kind !== 'export') return true
-    const comments = commentsByEntry.get(entry)
-    return (
-      comments !== undefined && !comments.get(name)?.includes('@internal') && !internalMembers.has(member)
-    )
+    const [kind, , ...names] = line.split(/[ #]/)
+    return kind !== 'export' || names.every((name) => words.has(name))
   })
 }
 
 async function listExports(root) {
-  const folders = ['apps', 'packages'].flatMap((parent) =>
-    readdirSync(join(root, parent)).map((name) => join(root, parent, name)),
-  )
-  const packages = [root, ...folders]
-    .filter((folder) => existsSync(join(folder, 'package.json')))
-    .map((folder) => [readJson(join(folder, 'package.json')).name, folder])
+  const { name, exports } = readJson(join(root, 'package.json'))
   const lines = []
-  for (const [name, folder] of [...packages, ...listRenamedPackages(root)]) {
-    const { exports = {} } = readJson(join(folder, 'package.json'))
-    // The test kit is never shipped.
-    if (name === '@celeriac/testkit') continue
-    for (const [subpath, { '@celeriac/source': source }] of Object.entries(exports)) {
-      if (source === undefined) continue
-      const names = [
-        ...readExportedNames(root, join(folder, source)),
-        ...listMembers(await load(folder, source)),
-      ]
-      lines.push(...names.map((each) => `export ${name}${subpath.slice(1)} ${each}`))
-    }
+  for (const [subpath, { '@celeriac/source': source }] of Object.entries(exports)) {
+    if (source === undefined) continue
+    const names = [...readExportedNames(root, join(root, source)), ...listMembers(await load(root, source))]
+    lines.push(...names.map((each) => `export ${name}${subpath.slice(1)} ${each}`))
   }
   return lines
-}
-
-/** The former names of packages, each with the link that npm has installed for it. See ADR 0030. */
-function listRenamedPackages(root) {
-  return Object.entries<string>(readJson(join(root, 'apps/cli/package.json')).dependencies)
-    .filter(([, version]) => version.startsWith('file:'))
-    .map(([name]) => [name, join(root, 'node_modules', name)])
 }
 
 /** Reads the source text, because types do not exist at run time. */
@@ -224,7 +197,7 @@ export function findBreaks(released: readonly string[], current: readonly string
 }
 
 if (process.argv[1] === import.meta.filename) {
-  const root = resolve(process.argv[2] ?? '.')
+  const root = resolve('.')
   const python = execFileSync(
     process.env['CELERIAC_PYTHON'] ?? '.venv/bin/python',
     ['packages/operators/tests/python_surface.py'],
@@ -233,8 +206,9 @@ if (process.argv[1] === import.meta.filename) {
       encoding: 'utf8',
     },
   )
-  const lines = omitPrivateExports(root, await describeSurface(root))
-  const facts = [...lines, ...python.trimEnd().split('\n')]
+  const lines = omitUndocumented(root, await describeSurface(root))
+  const facts = [...lines, ...python.trimEnd().split('\n')].toSorted()
   const { version } = readJson(join(root, 'package.json'))
-  writeFileSync(releasedFile, addRelease(readFileSync(releasedFile, 'utf8'), version, facts))
+  const heading = `# The surface of ${version}. To break it on purpose, edit the line and put the upgrade step in CHANGELOG.md.`
+  writeFileSync(releasedFile, `${[heading, ...facts].join('\n')}\n`)
 }

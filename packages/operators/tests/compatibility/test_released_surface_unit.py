@@ -1,4 +1,4 @@
-"""Python code that was written against a release keeps working."""
+"""Python code that follows the manual of the last release keeps working."""
 
 import re
 from pathlib import Path
@@ -12,24 +12,22 @@ from python_surface import describe, describe_package, find_breaks, omit_undocum
 ROOT = Path(__file__).parents[4]
 
 
-def read_releases():
-    surfaces = {}
-    for section in re.split(r"(?m)^# ", (ROOT / "test/surface/released.txt").read_text())[1:]:
-        heading, *facts = section.splitlines()
-        for version in heading.split():
-            surfaces.setdefault(version, []).extend(fact for fact in facts if fact.startswith("python "))
-    return [sorted(facts) for facts in surfaces.values()]
+def read_released():
+    lines = (ROOT / "test/surface/released.txt").read_text().splitlines()
+    return [line for line in lines if line.startswith("python ")]
 
 
 def test_released_names_and_signatures_still_exist():
-    current = describe_package()
-    assert [each for released in read_releases() for each in find_breaks(released, current)] == []
+    assert find_breaks(read_released(), describe_package()) == [], (
+        "If users gain from the break, delete each removed line from test/surface/released.txt, "
+        "add each added one, and put the upgrade step in CHANGELOG.md"
+    )
 
 
 def test_a_removed_method_and_a_property_that_became_a_method_are_breaks(monkeypatch):
     monkeypatch.delattr(Client, "approvals")
     monkeypatch.setattr(Context, "due_at", lambda self: None)
-    assert find_breaks(read_releases()[-1], describe_package()) == [
+    assert find_breaks(read_released(), describe_package()) == [
         "removed: python celeriac.Client.approvals is callable",
         "removed: python ctx.due_at is an attribute",
     ]

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
 function resolveSource(root: string, from: string, specifier: string): string {
@@ -22,13 +22,4 @@ export function readComments(root: string, file: string): Map<string, string | u
       comments.set(name, theirs.get(name))
   }
   return comments
-}
-
-/** The names of the methods and getters that the sources in this folder mark `@internal`. */
-export function listInternalMembers(folder: string): string[] {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.ts'))
-    .map((file) => readFileSync(join(folder, file), 'utf8'))
-    .flatMap((text) => [...text.matchAll(/@internal\s+\*\/\n +(?:async |get )?(\w+)\(/g)])
-    .map(([, name]) => name)
 }
