@@ -1,7 +1,6 @@
 # The demo: 569 real tumours (scikit-learn's breast cancer data, uploaded as data set 569 by `celeriac demo`).
 # Two models are trained on the same 80 %, measured on the same held-out 20 %, and deployed.
 name: breast-cancer-demo
-edition: 2027
 dag:
   operator_rels:
     read: [split]

@@ -1,6 +1,5 @@
 # Waits for the file of the day before, such as /srv/inbox/2026/01/31.csv, and loads it into a database.
 name: nightly-load
-edition: 2027
 schedule: { cron: '0 2 * * *', timezone: Europe/Berlin, catch_up: all }
 parameters:
   inbox: /srv/inbox

@@ -1,6 +1,5 @@
 # When the served model drifts, trains a new one on the current data. It serves only after somebody has approved it.
 name: retrain-on-drift
-edition: 2027
 schedule:
   after: [{ drift: credit }]
 dag:

@@ -1,6 +1,5 @@
 # Needs no data: celeriac run examples/sales.yaml --param region=us --watch
 name: sales
-edition: 2027
 parameters:
   day: { type: date, default: '${{ run.interval_date }}' }
   region: eu

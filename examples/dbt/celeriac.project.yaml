@@ -1,2 +1,1 @@
 name: dbt-shop
-edition: 2027

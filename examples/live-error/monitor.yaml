@@ -1,6 +1,5 @@
 # Measures the live error every night, and trains again if it is worse than the held-out error.
 name: delivery-monitor
-edition: 2027
 schedule: { cron: '0 3 * * *' }
 dag:
   operator_details:

@@ -1,6 +1,5 @@
 # Trains a new champion on the logged inputs and their labels.
 name: delivery-retrain
-edition: 2027
 dag:
   operator_rels:
     history: [split]

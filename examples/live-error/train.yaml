@@ -1,6 +1,5 @@
 # Trains the first version on made-up deliveries. The evaluation gives it its held-out error.
 name: delivery-train
-edition: 2027
 dag:
   operator_rels:
     history: [split]

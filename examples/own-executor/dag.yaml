@@ -1,5 +1,4 @@
 name: own-executor
-edition: 2027
 dag:
   operator_rels:
     read: [split]

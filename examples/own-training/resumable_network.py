@@ -72,7 +72,7 @@ def train(
     return Model.from_object(network)
 
 
-@dag(edition=2027)
+@dag
 def circle(epochs: int = 30, rate: float = 0.5) -> None:
     ops.deploy(train(make_points(), epochs=epochs, rate=rate), name="circle")
 

@@ -51,7 +51,7 @@ def train(tickets: pd.DataFrame, c: float = 4.0) -> Model:
     return model
 
 
-@dag(edition=2027)
+@dag
 def ticket_routing() -> None:
     training, held_out = ops.split(make_tickets(), test=0.25)
     model = train(training)

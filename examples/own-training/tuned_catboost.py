@@ -68,7 +68,7 @@ def train(customers: pd.DataFrame, trials: int = 8) -> tuple[Model, Report]:
     return best, {"log_loss": study.best_value, **study.best_params}
 
 
-@dag(edition=2027)
+@dag
 def tuned_churn() -> None:
     training, held_out = ops.split(make_customers(), test=0.25)
     model, _ = train(training)

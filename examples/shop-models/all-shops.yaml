@@ -1,6 +1,5 @@
 # Runs train-shop for each shop in the data, and lists the errors of their models in one table.
 name: all-shops
-edition: 2027
 dag:
   operator_rels:
     sales: [shops]

@@ -1,6 +1,5 @@
 # Trains and registers the model of one shop. all-shops.yaml runs it for each shop.
 name: train-shop
-edition: 2027
 parameters:
   shop: { type: string }
 dag:

@@ -90,7 +90,7 @@ export const isThere = ({ commands }: Command, name: string | undefined): boolea
   commands.some((command) => command.name() === name)
 
 const firstSteps: readonly string[] = [
-  'celeriac train members.csv --target renewed --deploy renew --edition 2027',
+  'celeriac train members.csv --target renewed --deploy renew',
   'celeriac predict renew new.csv',
 ]
 const moreHelp = 'celeriac <command> --help shows options and examples'

@@ -1,7 +1,6 @@
 # No labels: which flowers are alike?
 # Data: UCI 53 (R. A. Fisher, 1936), CC BY 4.0.
 name: flower-clusters
-edition: 2027
 dag:
   operator_rels:
     read: [scale]

@@ -1,7 +1,6 @@
 # Two classes: will a client default next month?
 # Data: every tenth client of UCI 350 (I-Cheng Yeh, 2009), CC BY 4.0.
 name: credit
-edition: 2027
 dag:
   operator_rels:
     read: [split]

@@ -1,7 +1,6 @@
 # Several classes: which species is a flower?
 # Data: UCI 53 (R. A. Fisher, 1936), CC BY 4.0.
 name: iris-species
-edition: 2027
 dag:
   operator_rels:
     read: [split]

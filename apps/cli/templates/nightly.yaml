@@ -1,7 +1,6 @@
 # Score all clients every night with the current champion. `celeriac init promote` trains one.
 # Data: every tenth client of UCI 350 (I-Cheng Yeh, 2009), CC BY 4.0.
 name: credit-nightly
-edition: 2027
 schedule: { cron: 0 2 * * *, timezone: UTC, overlap: skip }
 dag:
   operator_rels:

@@ -1,7 +1,6 @@
 # Retrain, and promote the new model only if it beats the champion on the same held-out rows.
 # Data: every tenth client of UCI 350 (I-Cheng Yeh, 2009), CC BY 4.0.
 name: credit-promote
-edition: 2027
 max_active_runs: 1 # so that each run competes with the winner of the one before
 dag:
   operator_rels:

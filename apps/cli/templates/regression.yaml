@@ -1,7 +1,6 @@
 # A number: how is a red wine rated?
 # Data: UCI 186 (Cortez, Cerdeira, Almeida, Matos and Reis, 2009), CC BY 4.0.
 name: wine-quality
-edition: 2027
 dag:
   operator_rels:
     read: [split]

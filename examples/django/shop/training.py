@@ -1,7 +1,7 @@
 from celeriac import Dataset, dag, ops
 
 
-@dag(edition=2027)
+@dag
 def train_returns(orders: Dataset) -> None:
     train, test = ops.split(orders, test=0.2)
     model = ops.logistic_regression(train, target="returned")

@@ -31,30 +31,17 @@ export function fillTarget(packed: PackedDocument, target: Target): PackedDocume
     }
   }
   const filled = edit(packed, (root, text, problems) => new Filler(text, target, problems).visit(root, []))
-  const paused = target.startsPaused ? edit(filled, pauseSchedule) : filled
-  const { edition } = target
-  return edition === null ? paused : edit(paused, (root, text) => writeEdition(root, text, edition))
+  return target.startsPaused ? edit(filled, pauseSchedule) : filled
 }
 
 /** The quotes in a flow mapping keep a JSON document valid. */
-const writePair = ({ isFlow }: YamlMapping, key: string, value: number | boolean): string =>
+const writePair = ({ isFlow }: YamlMapping, key: string, value: boolean): string =>
   `${isFlow ? `"${key}"` : key}: ${value}`
 
 function prependPair(mapping: YamlMapping, text: string, pair: string): TextEdit {
   const start = mapping.start + Number(mapping.isFlow)
   const indent = ' '.repeat(start - text.lastIndexOf('\n', start - 1) - 1)
   return { start, end: start, text: mapping.isFlow ? ` ${pair},` : `${pair}\n${indent}` }
-}
-
-/** The edition goes into the text, so that a stored version means the same without its project. */
-function writeEdition(root: YamlNode, text: string, edition: number): TextEdit[] {
-  const own = nodeAt(root, 'edition')?.value ?? nodeAt(root, 'dag', 'edition')?.value
-  if (root.kind !== 'mapping' || own != null) return []
-  const pair = writePair(root, 'edition', edition)
-  const unset = root.written.get('edition')
-  if (unset === undefined) return [prependPair(root, text, pair)]
-  const colon = /^\s*:/.exec(text.slice(unset.keyEnd))?.[0] ?? ''
-  return [{ start: unset.keyStart, end: Math.max(unset.node.end, unset.keyEnd + colon.length), text: pair }]
 }
 
 const isBlock = ({ form }: YamlScalar): boolean => form === 'literal' || form === 'folded'

@@ -44,7 +44,7 @@ export async function loadFolder(folder: string, options: FolderOptions): Promis
       )
     }
   }
-  for (const packed of await packDocuments(documents, { hasUnixLines: true, edition: target?.edition }))
+  for (const packed of await packDocuments(documents, { hasUnixLines: true }))
     dags.push({ ...(target === null ? packed : fillTarget(packed, target)), file: packed.file })
   let count = 0
   for await (const result of compileScripts(folder, files.filter(isPython), options)) {

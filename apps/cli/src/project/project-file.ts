@@ -1,14 +1,6 @@
 /** Reads `celeriac.project.yaml`. All targets are checked, so that a gap in production shows before staging is deployed. */
 import type { Exact } from '@celeriac/core'
-import {
-  defaultDagLimits,
-  exactOf,
-  nodeAt,
-  ProblemList,
-  readEdition,
-  readYaml,
-  type YamlNode,
-} from '@celeriac/dag'
+import { defaultDagLimits, exactOf, nodeAt, ProblemList, readYaml, type YamlNode } from '@celeriac/dag'
 import { dirname, relative } from 'node:path'
 import { z } from 'zod'
 import { CliFault } from '../cli-fault.ts'
@@ -19,8 +11,6 @@ export interface Target {
   /** A project without targets has one without a name. */
   readonly name: string | undefined
   readonly server: string | undefined
-  /** The project's edition, for documents that name none. */
-  readonly edition: number | null
   readonly startsPaused: boolean
   readonly variables: ReadonlyMap<string, Exact>
 }
@@ -35,7 +25,9 @@ export interface Project {
 
 const mapping = <Shape extends z.ZodRawShape>(shape: Shape) =>
   z.strictObject(shape, {
-    error: `expected a mapping with no other keys than ${Object.keys(shape).join(', ')}`,
+    error: `expected a mapping with no other keys than ${Object.keys(shape)
+      .filter((key) => key !== 'edition')
+      .join(', ')}`,
   })
 const variablesSchema = z
   .record(
@@ -51,6 +43,7 @@ const targetSchema = mapping({
 })
 const projectSchema = mapping({
   name: z.string('expected a name that no other project on your servers has').trim().min(1).max(200),
+  // Accepted, without effect.
   edition: z.unknown().optional(),
   default_target: z.string().optional(),
   exclude: z.array(z.string().min(1), 'expected a list of paths').nullish(),
@@ -85,8 +78,6 @@ function checkProject(root: YamlNode, problems: ProblemList): Omit<Project, 'roo
       [...issue.path.map(String), ...(issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [])],
       issue.message,
     )
-  const editionNode = nodeAt(root, 'edition')
-  const edition = readEdition(editionNode && { node: editionNode, path: ['edition'] }, problems)
   if (data === undefined) return null
   const names = Object.keys(data.targets ?? {})
   if (data.default_target !== undefined && !names.includes(data.default_target))
@@ -107,7 +98,6 @@ function checkProject(root: YamlNode, problems: ProblemList): Omit<Project, 'roo
       project: data.name,
       name,
       server: settings?.server,
-      edition,
       startsPaused: settings?.start_paused === true,
       variables,
     }

@@ -1,5 +1,4 @@
 import type { ProblemView } from '@celeriac/contracts'
-import { defaultDagLimits, nodeAt, ProblemList, readYaml } from '@celeriac/dag'
 import { findBundlePathFaults } from '@celeriac/dag/names'
 import { dirname } from 'node:path'
 import { packSql } from './pack-sql.ts'
@@ -21,8 +20,6 @@ export interface PackedDocument {
 interface PackOptions {
   /** With Unix line ends, a checkout on Windows has the same hash. A single file keeps the hash that it always had. */
   readonly hasUnixLines?: boolean
-  /** The project's edition. */
-  readonly edition?: number | null | undefined
 }
 
 export async function packDocument(
@@ -44,7 +41,7 @@ export async function packDocuments(
   return prepared.map(({ jobs, finish, file }) => ({ ...finish(results.splice(0, jobs.length)), file }))
 }
 
-function prepare(written: string, documentFile: string, { hasUnixLines = false, edition }: PackOptions) {
+function prepare(written: string, documentFile: string, { hasUnixLines = false }: PackOptions) {
   const normalize = (text: string): string => (hasUnixLines ? text.replaceAll(/\r\n?/g, '\n') : text)
   const [source, home] = [normalize(written), dirname(documentFile)]
   const project = new ProjectFolder(home)
@@ -65,7 +62,6 @@ function prepare(written: string, documentFile: string, { hasUnixLines = false, 
       )
   }
   const steps = named.filter(({ bundle }) => bundle === null)
-  const hasEdition = edition != null || (steps.length > 0 && namesEdition(source))
   const finish = (results: readonly PackedStep[]): PackedDocument => {
     const bundles = new Map<string, OperatorBundle>()
     for (const [index, { id, path, notes, bundle }] of results.entries()) {
@@ -82,10 +78,5 @@ function prepare(written: string, documentFile: string, { hasUnixLines = false, 
     const text = applyEdits(source, edits)
     return { text, bundles, problems, relocate: (found) => moveProblems(found, source, edits) }
   }
-  return { jobs: steps.map((step) => describeJob(step, home, hasEdition)), finish }
-}
-
-function namesEdition(text: string): boolean {
-  const root = readYaml(text, defaultDagLimits, new ProblemList(text, defaultDagLimits.problems)) ?? undefined
-  return (nodeAt(root, 'edition') ?? nodeAt(root, 'dag', 'edition'))?.value != null
+  return { jobs: steps.map((step) => describeJob(step, home)), finish }
 }

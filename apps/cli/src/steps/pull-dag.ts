@@ -65,7 +65,7 @@ export async function pullDag(dag: DagView, folder: string, client: Client): Pro
   const packable = steps.filter(
     ({ file, bundle }) => file !== null && bundles.get(bundle ?? '')?.prefix === '',
   )
-  const packed = await runPacker(packable.map((step) => describeJob(step, folder, false)))
+  const packed = await runPacker(packable.map((step) => describeJob(step, folder)))
   for (const step of steps) {
     const bundle = bundles.get(step.bundle ?? '')
     if (bundle === undefined) continue

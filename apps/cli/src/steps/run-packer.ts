@@ -11,7 +11,6 @@ interface PackJob {
   readonly home: string
   readonly path: string
   readonly is_folder: boolean
-  readonly has_edition: boolean
   readonly arguments: JsonValue
   readonly ports: readonly string[]
 }
@@ -31,17 +30,12 @@ export interface PackedStep {
   }
 }
 
-export function describeJob(
-  { file, fileKey, params }: WrittenStep,
-  folder: string,
-  hasEdition: boolean,
-): PackJob {
+export function describeJob({ file, fileKey, params }: WrittenStep, folder: string): PackJob {
   const { script, args, params: values, inputs, outputs } = params.value
   return {
     home: resolve(folder),
     path: normalizePath(file ?? ''),
     is_folder: fileKey === 'folder',
-    has_edition: hasEdition,
     arguments: (script === true ? args : values) ?? null,
     ports: [inputs, outputs]
       .flatMap((ports): readonly JsonValue[] => (Array.isArray(ports) ? ports : []))

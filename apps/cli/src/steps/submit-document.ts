@@ -30,10 +30,7 @@ async function packFile(file: string, target: Target | null, io: Io): Promise<Pa
     return (await import('./compile-python-dag.ts')).compilePythonDag(file, target, io)
   const text = await readInput(file)
   if (target === null) return packSteps(text, file)
-  return (await import('./pack-document.ts')).packDocument(text, file, {
-    hasUnixLines: true,
-    edition: target.edition,
-  })
+  return (await import('./pack-document.ts')).packDocument(text, file, { hasUnixLines: true })
 }
 
 export interface Submission {

@@ -1,6 +1,5 @@
 # --prune archives the DAGs that were applied under this name, so give a copy of this project another one.
 name: PROJECT_NAME
-edition: 2027
 default_target: development
 
 # Write ${{ vars.days }} in YAML, and variable("days") in Python. Keep secrets in connections.

@@ -37,7 +37,6 @@ const cli = (...words: string[]) => cliWith(site.access.token, ...words)
 const reader = (name: string, params: object, top = {}) =>
   JSON.stringify({
     name,
-    edition: 2027,
     ...top,
     dag: { operator_details: { read: { algo_name: 'read_file', params } } },
   })
@@ -186,7 +185,7 @@ test('an earlier copy is deleted once no run is pinned to it', async () => {
   expect(files.map((file) => existsSync(file))).toEqual([false, false, true, true])
 })
 
-test('train --save writes the path, the reading options and the edition, wherever the two files are', async () => {
+test('train --save writes the path and the reading options, wherever the two files are', async () => {
   const data = "it's ${{ run.id }}: 1.csv"
   const rows = (count: number) =>
     `x,y\n${Array.from({ length: count }, (_, n) => `${n % 5},${n % 2}\n`).join('')}`
@@ -194,7 +193,7 @@ test('train --save writes the path, the reading options and the edition, whereve
   const flags = ['--target', 'y', '--types', 'y:string', '--save', saved]
   const trained = await cli('train', write(data, rows(20)), ...flags)
   expect(trained.out, trained.err).toContain('saved the DAG')
-  expect(readFileSync(saved, 'utf8')).toMatch(/^edition: 2027$[^]*columns: \[x, .?y.?\]/m)
+  expect(readFileSync(saved, 'utf8')).toMatch(/columns: \[x, .?y.?\]/m)
   write(data, rows(30))
   const { out, err } = await cli('run', saved, '--json')
   const [pin] = Object.values((await site.store.findRunHead(JSON.parse(out || err).id))!.datasets) as [Pin]
@@ -217,7 +216,6 @@ test('validation reports a path that write_file cannot write to', async () => {
       save: { algo_name: 'write_file', params: { path } },
     }
     const source = JSON.stringify({
-      edition: 2027,
       dag: { operator_rels: { rows: ['save'] }, operator_details: details },
     })
     const { out } = await runCli('validate', write('writes.yaml', source), '--json')
@@ -236,17 +234,4 @@ test('no hint takes a name of digits for an id', async () => {
   expect([name, (await cli('run', document)).err]).toEqual(['data-1', expect.stringContaining(`--id ${id} `)])
   const named = await cli('datasets', 'add', join(folder, 'digits/1.csv'), '--name', '2024', '--json')
   expect(JSON.parse(named.out).name).toBe('data-2024')
-})
-
-test('a DAG without an edition gets one notice, when it is first published, and passes --strict', async () => {
-  const source = (seconds: number) =>
-    `{name: old, dag: {operator_details: {nap: {algo_name: test_sleep, params: {seconds: ${seconds}}}}}}`
-  expect((await site.call('POST', 'runs?draft=true', source(1))).notice).toBeUndefined()
-  const first = await cli('dags', 'register', write('old.yaml', source(1)))
-  const second = await cli('dags', 'register', write('old.yaml', source(2)))
-  expect([first, second].map(({ err }) => err.includes('edition: 2027'))).toEqual([true, false])
-  write('strict/old.yaml', source(1).replace('old', 'older'))
-  const { code, out } = await cli('apply', join(folder, 'strict'), '--strict')
-  expect([code, out]).toEqual([0, expect.stringContaining('edition: 2027')])
-  expect(await publish('grows')).not.toContain('edition')
 })

@@ -8,7 +8,7 @@ function complete(rows: number, type: string, distinct: number, given = {}) {
     listAlgorithms: async () => ({
       items: ['hist_gbdt', 'random_forest'].map((name) => ({
         plain_name: name,
-        params: { properties: { rare_positive: {}, task: {} } },
+        params: { properties: { task: {} } },
       })),
     }),
     previewDataset: async () => ({ sampled_rows: rows, columns: [label] }),
@@ -39,9 +39,4 @@ test('a named trainer learns hundreds of repeated prices as numbers, and 26 code
   const named = { algorithm: 'random_forest' }
   expect((await complete(900, 'integer', 313, named)).params).toEqual({ task: 'regression' })
   expect((await complete(900, 'integer', 26, named)).params).toEqual({})
-})
-
-test('the rarer of two labels is positive, if the trainer has that parameter', async () => {
-  expect((await complete(5_000, 'string', 2)).params).toEqual({ rare_positive: true })
-  expect((await complete(5_000, 'string', 2, { algorithm: 'own' })).params).toEqual({})
 })

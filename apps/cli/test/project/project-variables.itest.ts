@@ -121,35 +121,7 @@ test.each([
 
 const withEdition = 'name: p\nedition: 2027'
 
-test.each([
-  yamlDag('a'),
-  `\uFEFF# note\r\n---\r\n${yamlDag('a').replaceAll('\n', '\r\n')}`,
-  yamlDag('a').replaceAll(/^/gm, '  '),
-  `&key ${yamlDag('a')}`,
-  `"x-note": 1\n${yamlDag('a')}`,
-  yamlDag('a', undefined, 'edition: # none'),
-  yamlDag('a', undefined, 'edition: ~'),
-  JSON.stringify(load(yamlDag('a'))),
-  JSON.stringify({ ...load(yamlDag('a')), edition: null }),
-])("the project's edition is written into %j, and only once", async (document) => {
-  const { out } = await run('compile', document, withEdition)
-  expect((document.startsWith('{') ? JSON.parse : load)(out)).toEqual({ ...load(document), edition: 2027 })
-  expect((await run('compile', out, withEdition)).out.trim()).toBe(out.trim())
-  expect((await run('compile', document, 'name: p')).out).not.toContain('2027')
-})
-
-test.each(['a.yaml', '.'])(
-  "validate %s follows the project's edition, and names the file's line",
-  async (path) => {
-    const document = yamlDag('a', "{ task: t, args: ['${{ run.due }}'] }")
-    const folder = createFolder({ 'celeriac.project.yaml': withEdition, 'a.yaml': document })
-    const { out } = await runCli('validate', join(folder, path), '--json')
-    expect(JSON.parse(out).problems).toMatchObject([{ severity: 'error', line: 5 }])
-  },
-)
-
-test('an unknown edition is refused in the project file, and in a document of a project', async () => {
-  const message = 'edition must be 2027, got 2030'
-  expect((await run('compile', yamlDag('a'), 'name: p\nedition: 2030')).err).toContain(message)
-  expect((await run('compile', yamlDag('a', undefined, 'edition: 2030'), withEdition)).err).toContain(message)
+test("a project's edition is accepted without effect", async () => {
+  const { out } = await run('compile', yamlDag('a'), withEdition)
+  expect(load(out)).toEqual(load(yamlDag('a')))
 })

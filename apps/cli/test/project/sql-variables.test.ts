@@ -9,7 +9,7 @@ const cases = JSON.parse(
 const variables = new Map(Object.entries(cases.variables).map(([name, value]) => [name, { value }]))
 const write = (sql) => JSON.stringify({ dag: { operator_details: { q: { params: { sql } } } } })
 const fill = (sql) =>
-  fillTarget({ text: write(sql), problems: [], relocate: (found) => found }, { variables, edition: null })
+  fillTarget({ text: write(sql), problems: [], relocate: (found) => found }, { variables })
 
 test.each(cases.filled)('%j becomes %j', (written, filled) => {
   expect(fill(written)).toMatchObject({ text: write(filled), problems: [] })

@@ -57,7 +57,6 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     takesWork: true,
     examples: {
       TrainBody: {
-        edition: 2027,
         algorithm: 'gbdt',
         dataset: 7,
         target: 'diagnosis',

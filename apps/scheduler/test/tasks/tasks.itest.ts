@@ -97,24 +97,6 @@ test('the same key with the same request is the same task, and with another one 
   expect([other.status, other.body.code]).toEqual([409, 'CONFLICT_IDEMPOTENCY_KEY'])
 })
 
-test('a key from before complete numbers were filled still finds its task', async () => {
-  const [key, request] = [
-    { 'idempotency-key': 'unfilled' },
-    { ...training, name: 'unfilled', deploy: { name: 'unfilled' } },
-  ]
-  // These steps give the document that release 0.5 made of `auto`.
-  const transforms = [{ type: 'standardize', params: { exclude: ['y'] } }]
-  const whole = { ...request, features: undefined, dataset: 8 }
-  await api.call('POST', '/api/v1/datasets?id=8', { type: 'text/csv', body: 'x,y\n2,0\n3,1\n4,1\n' })
-  const first = await post('/api/v1/train', { ...whole, transforms }, key)
-  const again = await post('/api/v1/train', { ...whole, transforms: 'auto' }, key)
-  expect([again.status, again.body.task_id]).toEqual([202, first.body.task_id])
-  expect((await post('/api/v1/train', { ...whole, transforms: 'auto' })).body.dag_version).toBe(2)
-  expect((await post('/api/v1/train', { ...whole, transforms: 'auto', params: { C: 2 } }, key)).status).toBe(
-    409,
-  )
-})
-
 test('the schedule of a DAG of that name is not taken away', async () => {
   const { body: made } = await post('/api/v1/train', { ...training, name: 'nightly' })
   const source = (await api.store.findDagVersion({ idOrName: 'train-nightly' }))!.source

@@ -111,10 +111,7 @@ export const trainBodySchema = named(
       .describe(
         'Rows with the same value, such as those of one customer, are held out together, also in the folds of a parameter search. The column is never a feature.',
       ),
-    keep_copies: z
-      .boolean()
-      .optional()
-      .describe('Keeps copies of a row together. Default: in a ranking with an edition.'),
+    keep_copies: z.boolean().optional().describe('Keeps copies of a row together. Default: in a ranking.'),
     time_col: columnNameSchema
       .optional()
       .describe(
@@ -140,7 +137,7 @@ export const trainBodySchema = named(
       .optional()
       .describe('Registers the model as a new version.'),
     table_files: z.enum(['always', 'on_demand']).optional().describe('The `table_files` of the DAG.'),
-    edition: z.int().optional().describe('The edition of the DAG, such as 2027. Default: none.'),
+    edition: z.int().optional().describe('Has no effect.'),
     name: nameSchema
       .optional()
       .describe('The DAG is called `train-<name>`. Default: the name of the model, else the algorithm.'),

@@ -30,15 +30,6 @@ VERDICTS: Final = (
     "fewer_matches",
     "input_unchanged",
 )
-EDITIONS: Final = {
-    2027: {
-        "frames": "pandas",
-        "followsIntervals": True,
-        "isWorkflow": True,
-        "hasExactSignatures": True,
-        "hasRarePositive": True,
-    },
-}
 NULL_TOKENS: Final = (
     "",
     "NA",

@@ -126,20 +126,17 @@ def test_the_clearly_rarer_label_is_positive_on_request(workspace, late, params,
     assert run(workspace, "model_2c_l", table, y_col="y", **params).sidecar()["positive"] == positive
 
 
-@pytest.mark.parametrize(
-    ("outer", "inner", "positive"), [(2027, None, "bad"), (None, 2027, "bad"), (None, None, "good")]
-)
-def test_the_edition_chooses_the_rarer_label_in_a_test_and_in_an_included_dag(outer, inner, positive):
-    @dag(edition=inner)
+def test_the_rarer_label_is_positive_in_a_test_and_in_an_included_dag():
+    @dag
     def training():
         rows = ops.read_file(dataset=1)
         ops.evaluate(ops.predict(rows, ops.naive_bayes(rows, target="y")))
 
-    @dag(edition=outer)
+    @dag
     def whole():
         training()
 
-    assert whole.test(inputs={1: credit()}).metrics["evaluate"]["positives"] == sum(credit()["y"] == positive)
+    assert whole.test(inputs={1: credit()}).metrics["evaluate"]["positives"] == sum(credit()["y"] == "bad")
 
 
 def test_an_evaluation_takes_the_label_from_the_model_that_scored_the_rows(workspace):

@@ -34,7 +34,7 @@ HERE = Path(__file__).resolve().parent
 @operator(files={files})
 def step(rows, name: str = "a"):
     return rows.assign(x={expression})
-@dag(edition={edition})
+@dag
 def flow(rows: Dataset):
     {call}
 """
@@ -48,9 +48,9 @@ def load(tmp_path, monkeypatch):
     subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
     monkeypatch.syspath_prepend(tmp_path)
 
-    def load_flow(expression="1", files=(), edition=2027, call="step(rows)"):
+    def load_flow(expression="1", files=(), call="step(rows)"):
         file = tmp_path / "dags/flow.py"
-        file.write_text(FLOW.format(expression=expression, files=list(files), edition=edition, call=call))
+        file.write_text(FLOW.format(expression=expression, files=list(files), call=call))
         values = {"__name__": "flow", "__file__": str(file)}
         exec(compile(file.read_text(), str(file), "exec"), values)
         return values["flow"]
@@ -94,10 +94,9 @@ def test_a_file_is_sent_to_where_the_code_looks_for_it(load, tmp_path, capsys, e
     ("options", "sent", "warning"),
     [
         ({"expression": "open('rates.local')"}, [], "flow.py, line 9: rates.local is ignored by git, so it is not"),
-        ({"expression": "open('database.ini')", "edition": None}, [], "database.ini seems to hold a secret"),
+        ({"expression": "open('database.ini')"}, [], "database.ini seems to hold a secret"),
         ({"expression": "importlib.import_module(name)"}, [], "line 9: the name of this module is computed"),
         ({"files": ["*.local"]}, [], "rates.local is ignored by git, so it is not"),
-        ({"files": ["*.local"], "edition": None}, ["rates.local"], "but is packed, which edition 2027 would not do"),
         ({"files": ["rates.local", "../sql/*.sql"]}, ["../sql/a.sql", "rates.local"], ""),
         ({"call": "step(rows, 'sql/a.sql')"}, ["sql/a.sql"], ""),
         ({"call": "ops.command(connection='dbt', folder=SQL).for_each([1])"}, ["a.sql", "deep/b.sql", "notes.md"], ""),
@@ -112,7 +111,7 @@ def test_a_wanted_file_is_sent_or_reported(load, capsys, options, sent, warning)
 @pytest.mark.parametrize("options", [{"files": ["../.."]}, {"call": "ops.command(connection='a', folder='../..')"}])
 def test_nothing_outside_the_project_can_be_listed(load, options):
     with pytest.raises(DagError, match="is outside the project"):
-        load(**options, edition=None).compile()
+        load(**options).compile()
 
 
 def test_listed_python_files_are_data_and_do_not_replace_the_operator(load, tmp_path, capsys):
@@ -144,11 +143,9 @@ def test_only_an_edit_to_its_own_files_changes_an_operator(load, tmp_path):
     assert flow.to_yaml() != before
 
 
-def test_a_dag_without_an_edition_still_compiles_if_the_files_that_it_names_are_too_large(load, tmp_path, capsys):
+def test_files_that_are_too_large_are_named(load, tmp_path):
     with (tmp_path / "sql/a.sql").open("wb") as file:
         file.truncate(selection.MAX_BYTES + 1)
-    assert list_data(load("open('sql/a.sql')", edition=None)) == []
-    assert "the largest are sql/a.sql (32.0 MiB)" in capsys.readouterr().err
     with pytest.raises(DagError, match=r"the largest are sql/a\.sql"):
         load("open('sql/a.sql') or 1").compile()
 

@@ -202,7 +202,7 @@ def report_decimal(text: str) -> dict:
 
 @pytest.mark.parametrize(("amount", "is_rounded"), [("12345678901234.5678", True), ("12345678901234.5000", False)])
 def test_every_operator_that_rounds_a_decimal_warns(amount, is_rounded):
-    @dag(edition=2027)
+    @dag
     def rounded():
         exact = ops.sql(query=f"SELECT {amount}::DECIMAL(20, 4) AS amount")
         unchanged(exact)

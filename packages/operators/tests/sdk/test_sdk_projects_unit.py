@@ -10,7 +10,6 @@ import pytest
 import yaml
 
 from celeriac import CeleriacError, DagError, current_run, dag, send_task, wait
-from celeriac.sdk.editions import apply_edition
 from celeriac.sdk.folder.finding import Source, find_dag_sources
 from celeriac.sdk.folder.syntax import check_snippets
 
@@ -80,36 +79,16 @@ def test_the_target_chooses_values_pauses_schedules_and_guards_its_server(tmp_pa
     assert "start_paused" not in module["flow"].to_yaml()
 
 
-def test_the_edition_of_a_project_gives_the_document_that_names_it(tmp_path):
+def test_an_edition_is_accepted_without_effect(tmp_path):
     (tmp_path / "flow.py").write_text(
         "from celeriac import current_run, send_task\ndef flow(): send_task('t', [current_run.due_date])\n"
     )
     flow = runpy.run_path(str(tmp_path / "flow.py"))["flow"]
-    without, named = dag(flow).to_yaml(), dag(edition=2027)(flow).to_yaml()
-    assert without.startswith("name: flow\nparameters: {}\ndag:")
-    assert named == without.replace("parameters: {}", "edition: 2027")
+    plain = dag(flow).to_yaml()
+    assert plain.startswith("name: flow\ndag:")
+    assert dag(edition=2027)(flow).to_yaml().replace("edition: 2027\n", "") == plain
     (tmp_path / "celeriac.project.yaml").write_text("name: p\nedition: 2027")
-    assert dag(flow).to_yaml() == named
-    (tmp_path / "celeriac.project.yaml").write_text("name: p\nedition: 2030")
-    with pytest.raises(DagError, match=r"celeriac\.project\.yaml must be 2027, got 2030; a later edition"):
-        dag(flow).compile()
-
-
-def test_edition_2027_is_fixed_so_a_further_default_needs_a_new_edition():
-    assert apply_edition({"edition": 2027}) == {
-        "edition": 2027,
-        "frames": "pandas",
-        "require_inputs": True,
-        "list_answers": True,
-        "rare_positive": True,
-        "tests_write": True,
-    }
-
-
-@pytest.mark.parametrize("edition", [2026, "2027", [2027], False])
-def test_an_unknown_edition_is_refused(edition):
-    with pytest.raises(DagError, match="edition must be 2027, got"):
-        dag(edition=edition)(lambda: None)
+    assert dag(flow).to_yaml() == plain
 
 
 @pytest.mark.parametrize(

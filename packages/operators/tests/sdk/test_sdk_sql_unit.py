@@ -1,11 +1,11 @@
 """SQL operators in the SDK."""
 
 import runpy
+import socket
 
-import pandas as pd
 import pytest
 
-from celeriac import CeleriacError, DagError, RunFailed, StepContext, dag, operator, ops, wait
+from celeriac import CeleriacError, DagError, RunFailed, dag, ops, wait
 
 SOURCE = """
 from celeriac import dag, ops
@@ -62,7 +62,7 @@ def test_sql_operators_run_on_the_connection_of_the_test_each_time(shop):
 def test_sql_operators_never_use_a_connection_from_the_environment(shop, tmp_path, monkeypatch):
     monkeypatch.setenv("CELERIAC_CONNECTION_SHOP", shop["shop"])
 
-    @dag(edition=2027)
+    @dag
     def load():
         ops.write_sql(ops.sql(query="SELECT 1 AS n"), connection="shop", table="t")
         ops.execute_sql(connection="shop", sql="CREATE TABLE u (n int)")
@@ -73,30 +73,22 @@ def test_sql_operators_never_use_a_connection_from_the_environment(shop, tmp_pat
     assert not (tmp_path / "shop.db").exists()
 
 
-@operator(connections=["shop"])
-def fetch(ctx: StepContext) -> pd.DataFrame:
-    return pd.DataFrame({"n": [1]})
+@dag
+def store():
+    written = ops.write_sql(ops.sql(query="SELECT 1 AS n"), connection="shop", table="t")
+    ops.read_sql(connection="shop", query="SELECT n FROM t").after(written)
 
 
-@pytest.mark.parametrize("settings", [{}, {"edition": 2027}])
-@pytest.mark.parametrize("other_use", ["python", "replaced", None])
-def test_a_connection_that_an_older_test_may_have_supplied_is_not_written(shop, tmp_path, settings, other_use):
-    @dag(**settings)
-    def load():
-        rows = fetch() if other_use == "python" else ops.sql(query="SELECT 1 AS n")
-        ops.write_sql(rows, connection="shop", table="t")
-        if other_use == "replaced":
-            ops.execute_sql(connection="shop", sql="DROP TABLE nothing")
-
-    load.test(connections=shop, inputs={"execute_sql": {}} if other_use == "replaced" else {})
-    assert (tmp_path / "shop.db").exists() == bool(settings)
+def test_a_test_writes_to_sqlite(shop):
+    assert list(store.test(connections=shop).output("read_sql").to_pandas()["n"]) == [1]
 
 
-def test_a_check_does_not_pass_on_rows_that_were_not_written(shop):
-    @dag
-    def load():
-        written = ops.write_sql(ops.sql(query="SELECT 1 AS n"), connection="shop", table="t")
-        ops.check_sql(connection="shop", query="SELECT * FROM t").after(written)
-
-    with pytest.raises(CeleriacError, match="edition=2027"):
-        load.test(connections=shop)
+@pytest.mark.parametrize("form", [str, lambda url: {"url": url}])
+def test_a_test_writes_to_another_database_only_if_it_names_it_as_writable(form):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        connections = {"Shop": form(f"postgresql://me@127.0.0.1:{closed.getsockname()[1]}/shop")}
+        with pytest.raises(CeleriacError, match=r'not SQLite .* test\(writable=\["shop"\]\)'):
+            store.test(connections=connections, writable=["other"])
+        with pytest.raises(RunFailed, match="write_sql"):
+            store.test(connections=connections, writable=["Shop"])

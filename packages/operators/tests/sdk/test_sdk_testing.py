@@ -354,10 +354,8 @@ def test_a_series_that_arrives_as_a_frame_gives_one_warning(frames, capsys):
     assert capsys.readouterr().err.count("a Series is now a DataFrame") == (frames != "plain")
 
 
-@pytest.mark.parametrize(
-    ("settings", "columns"), [({}, 2), ({"edition": 2027}, 1), ({"edition": 2027, "frames": "plain"}, 2)]
-)
-def test_the_edition_keeps_a_named_index_also_inside_another_dag(settings, columns):
+@pytest.mark.parametrize(("settings", "columns"), [({}, 1), ({"frames": "plain"}, 2)])
+def test_frames_decides_about_a_named_index_also_inside_another_dag(settings, columns):
     @operator
     def make() -> pd.DataFrame:
         return pd.DataFrame({"shop": ["a"], "amount": [1]}).set_index("shop")

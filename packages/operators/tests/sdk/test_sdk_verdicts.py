@@ -10,7 +10,7 @@ from celeriac import dag, ops
     ("silence", "count"), [(["fewer_rows"], 1), (["join_matched_nothing"], 0), ("join_matched_nothing", 0)]
 )
 def test_a_verdict_is_a_warning_unless_it_is_silenced(silence, count, has_items):
-    @dag(edition=2027)
+    @dag
     def unmatched():
         left, right = ops.sql(query="SELECT 1 AS k"), ops.sql(query="SELECT 2 AS k")
         joined = ops.join(left, right, keys=["k"], how="left").options(silence=silence)

@@ -136,25 +136,7 @@ def test_events_start_a_dag():
     assert document["schedule"] == {"cron": "0 2 * * *", "after": "previous"}
 
 
-@pytest.mark.parametrize(
-    ("function", "settings"),
-    [
-        (lambda: ops.sample(DATA, rows=ops.describe(DATA).rows), {}),
-        (lambda: ops.sample(DATA, rows=item).for_each([1]), {}),
-        (lambda: ops.sample(DATA).options(allow_failure=True), {}),
-        (lambda: ops.sample(DATA).options(trigger_rule="finally"), {}),
-        (lambda: wait.duration("1s"), {}),
-        (lambda: run_dag("other"), {}),
-        (lambda: ops.command(connection="dbt"), {}),
-        (lambda: ops.sample(DATA), {"timeout": "1h"}),
-        (lambda: ops.sample(DATA), {"after": [DATA]}),
-    ],
-)
-def test_a_workflow_declares_parameters_so_that_an_older_server_does_not_take_references_for_text(function, settings):
-    assert document_of(function, **settings)["parameters"] == {}
-
-
-def test_a_plain_dag_still_declares_no_parameters():
+def test_a_dag_without_arguments_declares_no_parameters():
     assert "parameters" not in document_of(lambda: ops.sql(query="SELECT '${{ text }}'"))
 
 

@@ -7,7 +7,6 @@ import {
   type TrainBody,
 } from '@celeriac/contracts'
 import { isMapping, type JsonObject } from '@celeriac/core'
-import { comparisonAlgorithm, editionDefaults } from '@celeriac/dag'
 import { problemOf } from './training-problems.ts'
 import type { Training } from './training.ts'
 
@@ -28,9 +27,8 @@ const rareShare = 0.45
 /** Trainers take up to this many different whole numbers for classes. */
 const mostClasses = 20
 
-/** Only a comparison and `rare_positive` change the label, because programs rely on the probabilities of other requests. */
 export async function choosePositive(
-  { evaluate, edition }: TrainBody,
+  { evaluate }: TrainBody,
   { trainer, target, params }: Training,
   { readSample, readServed }: PositiveSources,
 ): Promise<PositiveChoice | null> {
@@ -40,12 +38,8 @@ export async function choosePositive(
     (isMapping(params['params']) && params['params']['pre_value'] != null) ||
     (typeof evaluate === 'object' && 'pre_value' in evaluate.params)
   if (isNamed || params['task'] === 'regression' || !('pre_value' in trainer.params.properties)) return null
-  const mayChoose =
-    trainer.algo_name === comparisonAlgorithm ||
-    params['rare_positive'] === true ||
-    editionDefaults(edition).hasRarePositive
-  // Busy decoders must not refuse a request that needs the sample only for a warning.
-  const sample = await (mayChoose ? readSample() : readSample().catch(() => null))
+  // Busy decoders must not refuse the request: the trainer can choose for itself.
+  const sample = await readSample().catch(() => null)
   const outcomes = sample === null ? [] : listOutcomes(sample, target)
   const last = outcomes.find(({ isLast }) => isLast)
   if (last === undefined) return null
@@ -53,20 +47,8 @@ export async function choosePositive(
   const kept = findKeptOutcome(outcomes, await readServed())
   const { label } = kept ?? usual
   if (label === last.label && usual === last) return null
-  if (mayChoose) {
-    const reason = kept === undefined ? 'it is the rarer label' : 'the serving version has it too'
-    return { label, notice: describeChoice('positive_chosen', label, `because ${reason}`) }
-  }
-  return {
-    notice:
-      kept === undefined || kept === last
-        ? describeChoice('positive_is_common', last.label, `although ${JSON.stringify(usual.label)} is rarer`)
-        : describeChoice(
-            'positive_differs',
-            last.label,
-            `but the serving version gives those of ${JSON.stringify(label)}`,
-          ),
-  }
+  const reason = kept === undefined ? 'it is the rarer label' : 'the serving version has it too'
+  return { label, notice: describeChoice('positive_chosen', label, `because ${reason}`) }
 }
 
 /** Fixes the task and the positive label of a saved training, which next week's rows could otherwise change. */

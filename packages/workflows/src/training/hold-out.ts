@@ -33,8 +33,7 @@ export function readHoldOut(
   if (group !== null && time !== null)
     report('contradiction', 'time_col', 'rows are held out by group or by time, not both; remove one of them')
   const isByTime = time !== null || params['splitting'] === 'time'
-  // A request without an edition keeps its document, which older workers and its idempotency key know.
-  const isRanking = trainer?.algo_name === comparisonAlgorithm && body.edition !== undefined
+  const isRanking = trainer?.algo_name === comparisonAlgorithm
   // Groups and time decide on their own where a row goes.
   const keepsCopies = group === null && !isByTime && (body.keep_copies ?? isRanking)
   if (keepsCopies && Object.hasOwn(trainer?.params.properties ?? {}, 'keep_copies'))

@@ -3,7 +3,6 @@ import { type AlgorithmCatalog, type DagDocument, plainParams, shortEdgePorts } 
 
 /** A document as `documentOf` builds it, with canonical names and every port spelt out. */
 export interface MadeDocument extends DagDocument {
-  readonly edition?: number
   readonly table_files?: string
   readonly name: string
   readonly dag: {
@@ -25,18 +24,13 @@ export interface MadeOperator extends JsonObject {
   readonly params: JsonObject
 }
 
-/** An edition fills in references, and a column's name or a description may look like one. */
+/** A column's name or a description may look like a reference. */
 export const escapeReferences = (source: string): string =>
   source.replaceAll(/\$\{\{(?=\s*(?:parameters\.|run\.|operators\.|item\b))/g, '$$$&')
 
 /** The same DAG as a person would write it: plain names, short edges and no `operator_list`. The plans are equal. */
 export function plainDocument(
-  {
-    name,
-    edition,
-    table_files: tableFiles,
-    dag: { operator_rels: edges, operator_details: operators },
-  }: MadeDocument,
+  { name, table_files: tableFiles, dag: { operator_rels: edges, operator_details: operators } }: MadeDocument,
   algorithms: AlgorithmCatalog,
   { hasCoordinates }: { readonly hasCoordinates: boolean },
 ): DagDocument {
@@ -66,7 +60,6 @@ export function plainDocument(
     },
   )
   return {
-    ...(edition !== undefined && { edition }),
     name,
     ...(tableFiles !== undefined && { table_files: tableFiles }),
     dag: {

@@ -2,7 +2,6 @@ import type { DatasetPreviewView, ProblemView, SubmittedTaskView, TrainBody } fr
 import { AppError, isAppError, type DatasetRecord } from '@celeriac/core'
 import { dumpDagDocument } from '@celeriac/dag'
 import { isoOf } from '@celeriac/runtime'
-import { hashOf } from '../dags/check-document.ts'
 import { registerDocument, type RegisteredDocument } from '../dags/register-document.ts'
 import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
 import { datasetPreviews } from './dataset-previews.ts'
@@ -45,26 +44,13 @@ export async function submitTraining(
         )
   if ('problems' in chosen) throw trainingInvalid(chosen.problems.map(respell))
   const training = withExactParams(chosen.training, given, deps.algorithms)
-  const { edition, table_files: tableFiles } = body
-  const made = {
-    ...trainDocument(training, deps.algorithms),
-    ...(edition !== undefined && { edition }),
-    ...(tableFiles && { table_files: tableFiles }),
-  }
+  const { table_files: tableFiles } = body
+  const made = { ...trainDocument(training, deps.algorithms), ...(tableFiles && { table_files: tableFiles }) }
   const isNamed = (body.name ?? body.deploy?.name) !== undefined
   const document = isNamed ? made : { ...made, name: addTeamSuffix(made.name, deps.teamGuard) }
   const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
   const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
-  const submitted = { document, warnings, model: null, idempotencyKey, submittedBy }
-  const task = await submitDocument(submitted, deps).catch((error: unknown) => {
-    // Release 0.5 had no step for complete numbers. A used key, a schedule or an approval still means that version.
-    const { complete, ...rest } = training
-    if (!complete || !isAppError(error) || !/^CONFLICT_|^AUTH_FORBIDDEN$/.test(error.code)) throw error
-    const transforms = rest.transforms.filter(({ type }) => type !== 'fill_missing')
-    const former = { ...trainDocument({ ...rest, transforms }, deps.algorithms), name: document.name }
-    const hash = hashOf(dumpDagDocument(plainDocument(former, deps.algorithms, { hasCoordinates: true })))
-    return submitDocument({ ...submitted, hash }, deps)
-  })
+  const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
   const sample = dataset && training.target !== null ? await sampleOf(dataset).catch(() => null) : null
   const saved = {
     ...training,
@@ -72,7 +58,7 @@ export async function submitTraining(
     // A column that is renamed or added later must not change the model's inputs.
     columns: training.columns ?? (dataset?.columns.length ? dataset.columns.map(({ name }) => name) : null),
   }
-  return { ...task, dag_source: trainSource(saved, deps.algorithms, edition) }
+  return { ...task, dag_source: trainSource(saved, deps.algorithms) }
 }
 
 async function checkWithPositive(
@@ -118,37 +104,29 @@ export const trainingInvalid = (problems: readonly ProblemView[]): AppError =>
 
 interface Submitted extends Requester {
   readonly document: MadeDocument
-  /** The hash of the document that an earlier release made from this request. */
-  readonly hash?: string
   readonly warnings: readonly ProblemView[]
   readonly model: SubmittedTaskView['model']
 }
 
-/**
- * Registers the plain form of a document. A version that an earlier release made of the same request is reused, because
- * idempotency keys and scheduled DAGs know the request by that version.
- */
+/** Registers the plain form of a document. */
 export function registerMadeDocument(
   document: MadeDocument,
   deps: SubmissionDeps,
   author?: string,
-  formerContentHash = hashOf(dumpDagDocument(document)),
 ): Promise<RegisteredDocument> {
   const plain = dumpDagDocument(plainDocument(document, deps.algorithms, { hasCoordinates: true }))
-  const source = document.edition === undefined ? plain : escapeReferences(plain)
-  return registerDocument(source, undefined, deps, {
+  return registerDocument(escapeReferences(plain), undefined, deps, {
     isMade: true,
-    formerContentHash,
     ...(author !== undefined && { author }),
   })
 }
 
 /** Registers a document that was made here and runs it, as if it had been sent. */
 export async function submitDocument(
-  { document, hash, warnings, model, ...requester }: Submitted,
+  { document, warnings, model, ...requester }: Submitted,
   deps: SubmissionDeps,
 ): Promise<SubmittedTaskView> {
-  const { version, warnings: more } = await registerMadeDocument(document, deps, requester.submittedBy, hash)
+  const { version, warnings: more } = await registerMadeDocument(document, deps, requester.submittedBy)
   // The document is the request: the same key with another one is a mistake of the caller.
   const { head, isNew } = await submitRun({ dag: version, isVersionExplicit: true, ...requester }, deps)
   const run = await deps.store.findRun(head.id)

@@ -1,5 +1,5 @@
 import type { JsonObject } from '@celeriac/core'
-import { type AlgorithmCatalog, dumpCompactDagDocument, latestEdition } from '@celeriac/dag'
+import { type AlgorithmCatalog, dumpCompactDagDocument } from '@celeriac/dag'
 import { escapeReferences, type MadeDocument, plainDocument } from './plain-document.ts'
 import type { Training, TrainingSplit } from './training.ts'
 import { documentOf, type Step } from './training-steps.ts'
@@ -21,34 +21,10 @@ export function trainDocument(training: Training, algorithms: Pick<AlgorithmCata
   return documentOf(`train-${training.name}`, stepsOf(training), algorithms)
 }
 
-/** The same DAG as a text to keep and change. It always has an edition. */
-export function trainSource(training: Training, algorithms: AlgorithmCatalog, edition?: number): string {
-  const document = documentOf(
-    `train-${training.name}`,
-    stepsOf(training)
-      .map(omitDefaultSplitType)
-      .map((step) => (edition === undefined ? keepOldDefaults(step, algorithms) : step)),
-    algorithms,
-  )
-  const plain = plainDocument({ ...document, edition: edition ?? latestEdition }, algorithms, {
-    hasCoordinates: false,
-  })
+/** The same DAG as a text to keep and change. */
+export function trainSource(training: Training, algorithms: AlgorithmCatalog): string {
+  const plain = plainDocument(trainDocument(training, algorithms), algorithms, { hasCoordinates: false })
   return escapeReferences(dumpCompactDagDocument(plain))
-}
-
-/** Turns off what the edition would change about a model that was trained without one. */
-function keepOldDefaults(step: Step, algorithms: AlgorithmCatalog): Step {
-  const known = algorithms.get(step.algorithm)?.params.properties ?? {}
-  const name = ['rare_positive', 'require_inputs'].find((each) => each in known)
-  return name === undefined
-    ? step
-    : { ...step, params: { ...step.params, [name]: step.params[name] ?? false } }
-}
-
-/** The registered document keeps the key, because idempotency keys know a request by that document's hash. */
-function omitDefaultSplitType(step: Step): Step {
-  const { split_type: type, ...params } = step.params
-  return step.id === 'split' && type === 1 ? { ...step, params } : step
 }
 
 function stepsOf({
@@ -124,7 +100,6 @@ function splitParams(split: TrainingSplit): JsonObject {
     return { split_type: 3, ext1: split.column, ext2: split.modulus, remainder: split.remainder }
   const { test, seed, stratify, group, time, keepsCopies } = split
   return {
-    split_type: 1,
     // 1 - 0.2 is 0.8, and not 0.7999999999999999.
     ext1: Number((1 - test).toFixed(12)),
     ...(time === undefined ? { seed } : time === null ? { shuffle: false } : { time_col: time }),

@@ -16,10 +16,7 @@ export interface Step {
 const columnWidth = 220
 const rowHeight = 120
 
-/**
- * The document of these steps. Steps stand behind those that they read from. Earlier releases registered it as it is, and
- * `registerMadeDocument` finds their versions by its hash, so its spelling must not change.
- */
+/** The document of these steps. Steps stand behind those that they read from. */
 export function documentOf(
   name: string,
   steps: readonly Step[],

@@ -55,8 +55,8 @@ async function prepare(given: object, rowCount = rows.length) {
   )
   if ('problems' in chosen) throw new Error(JSON.stringify(chosen.problems))
   const { training, warnings } = chosen
-  const plan = planOf(trainSource(training, algorithms, 2027))
-  expect(plan).toEqual(planOf(dumpDagDocument({ ...trainDocument(training, algorithms), edition: 2027 })))
+  const plan = planOf(trainSource(training, algorithms))
+  expect(plan).toEqual(planOf(dumpDagDocument(trainDocument(training, algorithms))))
   const params = Object.fromEntries(plan.operators.map((operator) => [operator.id, operator.params]))
   return { steps: training.transforms.map(({ type }) => type), params, warnings }
 }

@@ -79,16 +79,13 @@ test('every fault of a list is reported at its place', () => {
   ])
 })
 
-const rare = { params: { rare_positive: true } }
 const list = { algorithm: ['knn', 'svm'] }
 
 test.each([
-  ['unchanged for one algorithm', {}, undefined, undefined, 'positive_is_common'],
-  ['unchanged whatever is served', {}, { positive_label: 'late' }, undefined, 'positive_differs'],
   ['left to a request that names it', { params: { positive: 'on time' } }, undefined, undefined, undefined],
-  ['the rarer one on request', rare, undefined, 'late', 'positive_chosen'],
+  ['the rarer one', {}, undefined, 'late', 'positive_chosen'],
   ['the rarer one in a comparison', { ...list, target: 'paid' }, undefined, 'no', 'positive_chosen'],
-  ['that of the serving version', rare, { positive_label: 'on time' }, 'on time', 'positive_chosen'],
+  ['that of the serving version', {}, { positive_label: 'on time' }, 'on time', 'positive_chosen'],
   ['the last one if that version recorded none', list, {}, 'on time', 'positive_chosen'],
 ])('the positive label is %s', async (_, given, served, label, code) => {
   const { body, training } = check(given)
@@ -106,9 +103,8 @@ test('one algorithm is trained even if no sample can be read', async () => {
 })
 
 test.each([
-  [{ algorithm: ['knn', 'gbdt'], edition: 2027 }, ['split', 'train']],
-  [{ algorithm: ['knn', 'gbdt'] }, []],
-  [{ algorithm: ['knn', 'gbdt'], edition: 2027, group_col: 'paid' }, []],
+  [{ algorithm: ['knn', 'gbdt'] }, ['split', 'train']],
+  [{ algorithm: ['knn', 'gbdt'], group_col: 'paid' }, []],
   [{ keep_copies: true }, ['split']],
   [{}, []],
 ])('%j keeps copies together in %j', (given, expected) => {

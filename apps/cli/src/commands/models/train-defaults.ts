@@ -15,7 +15,6 @@ interface TrainingChoice {
   readonly params: Readonly<Record<string, unknown>>
   /** The labels whose shares the held-out rows should keep. */
   readonly stratify: string | undefined
-  readonly hasTwoLabels?: boolean
   readonly isRegression?: boolean
 }
 
@@ -33,11 +32,7 @@ export async function completeTraining(
 ): Promise<TrainingRequest> {
   const { target, split, evaluate, transforms, group_col: group, time_col: time } = request
   const dataset = await client.getDataset(request.dataset)
-  const { algorithm, params, stratify, hasTwoLabels, isRegression } = await chooseTraining(
-    client,
-    dataset,
-    request,
-  )
+  const { algorithm, params, stratify, isRegression } = await chooseTraining(client, dataset, request)
   const holdsOut = split === undefined && evaluate !== false && target !== undefined
   report(
     `training ${[request.algorithm ?? algorithm].flat().join(', ')} on ${dataset.name} (${dataset.rows ?? '?'} rows)${holdsOut ? '; a fifth of the rows is held out for the metrics' : ''}`,
@@ -45,13 +40,12 @@ export async function completeTraining(
   if (holdsOut && (dataset.rows ?? Infinity) < tinyRows)
     report('warning: with so few rows, the metrics are only a rough guide')
   const trainer = request.algorithm ?? algorithm
-  const known = hasTwoLabels || isRegression ? await listParams(client, trainer) : []
+  const known = isRegression ? await listParams(client, trainer) : []
   return {
     ...request,
     algorithm: trainer,
     params: {
       ...(request.algorithm === undefined && params),
-      ...(hasTwoLabels && known.includes('rare_positive') && { rare_positive: true }),
       ...(isRegression && known.includes('task') && { task: 'regression' }),
       ...request.params,
     },
@@ -60,7 +54,7 @@ export async function completeTraining(
   }
 }
 
-/** A custom trainer or an older server would refuse a parameter that it does not know. A list chooses for itself. */
+/** A custom trainer would refuse a parameter that it does not know. A list chooses for itself. */
 async function listParams(client: Client, trainer: string | readonly string[]): Promise<string[]> {
   const { items } = await client.listAlgorithms({})
   const known = items.find((each) => each.plain_name === trainer || each.algo_name === trainer)?.params[
@@ -89,7 +83,7 @@ async function chooseTraining(
     return { algorithm, params, stratify: undefined, isRegression: true }
   // A class of fewer than three rows has none held out.
   const hasClasses = label.distinct <= mostClasses && label.nulls === 0 && (label.top[0]?.count ?? 0) >= 3
-  return { algorithm, params, stratify: hasClasses ? target : undefined, hasTwoLabels: label.distinct === 2 }
+  return { algorithm, params, stratify: hasClasses ? target : undefined }
 }
 
 /** Boosting scores rows with missing cells, but ignores categories of under ten rows. Its deep trees overfit small tables. */

@@ -17,7 +17,7 @@ import { endLines } from '../../output/task-lines.ts'
 import { collect } from '../../setting-options.ts'
 import { followRun } from '../../watch/watch-run.ts'
 import { refuseExisting } from '../dags/new-file.ts'
-import { probability, wholeNumber } from '../options.ts'
+import { probability } from '../options.ts'
 import { askFirstHeaders, settleHeldVersions } from './ask-first.ts'
 import { saveTraining } from './save-training.ts'
 import { adviseNextStep, describeTask } from './train-advice.ts'
@@ -42,7 +42,6 @@ interface TrainFlags extends RemoteFlags {
   readonly alias?: string
   readonly threshold?: number
   readonly save?: string
-  readonly edition?: number
   readonly name?: string
   readonly idempotencyKey?: string
   readonly watch?: boolean
@@ -61,7 +60,7 @@ export const trainCommand: AddCommands = (program, cli) => {
     .synonyms('fit', 'automl')
     .commonOptions('--target', '--positive', '--deploy', '--algorithm', '--exclude', '--split', '--param')
     .examples(
-      'celeriac train members.csv --target renewed --deploy renew --edition 2027',
+      'celeriac train members.csv --target renewed --deploy renew',
       'celeriac train members.csv --target renewed --algorithm logistic_regression,hist_gbdt',
       'celeriac train --algorithm kmeans --dataset iris -p n_clusters=3 --deploy iris --alias champion',
     )
@@ -76,7 +75,7 @@ export const trainCommand: AddCommands = (program, cli) => {
     .option('--target <column>', 'target column to predict')
     .option(
       '--positive <label>',
-      'the outcome that matters (default: the rarer one; with --dataset and one --algorithm, the one that sorts last)',
+      'the outcome that matters (default: that of the serving version, else the rarer one)',
     )
     .option('--feature <column>', 'feature column; repeatable (default: all other columns)', collect)
     .option('--exclude <column>', 'column to leave out of the features; repeatable', collect)
@@ -109,7 +108,7 @@ export const trainCommand: AddCommands = (program, cli) => {
       ).choices(['hold', 'warn']),
     )
     .option('--name <name>', 'the DAG is called train-<name>')
-    .option('--edition <year>', 'train with the defaults of this edition, such as 2027', wholeNumber)
+    .addOption(new Option('--edition <year>', 'no effect').hideHelp())
     .option('--save <file>', 'write the DAG to this new file; it reads the table again at every run')
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .option('-w, --watch', 'follow the training until it finishes; exit code 1 unless it succeeds')
@@ -192,7 +191,6 @@ function trainBody(flags: TrainFlags): TrainingRequest {
     target,
     features,
     exclude: flags.exclude,
-    edition: flags.edition,
     transforms: transform === undefined ? undefined : transformsOf(transform),
     evaluate,
     name,
@@ -203,7 +201,7 @@ function trainBody(flags: TrainFlags): TrainingRequest {
     split: flags.split === undefined ? undefined : splitOf(flags.split),
     group_col: flags.groupCol,
     time_col: flags.timeCol,
-    keep_copies: flags.keepCopies ?? (algorithm?.includes(',') || undefined),
+    keep_copies: flags.keepCopies,
     deploy:
       flags.deploy === undefined
         ? undefined

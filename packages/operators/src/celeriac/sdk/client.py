@@ -90,7 +90,6 @@ class Client(PeriodMethods):
         alias: str | None = None,
         threshold: float | None = None,
         params: Mapping[str, Any] | None = None,
-        edition: int | None = None,
         **options: Any,
     ) -> Run:
         """Starts a run that prepares the data, trains, evaluates on the share `test` and registers as `deploy`.
@@ -107,7 +106,6 @@ class Client(PeriodMethods):
             "split": test,
             "deploy": deploy and {"name": deploy, **stored},
             "params": params,
-            "edition": edition,
             **options,
         }
         body = {**to_json(omit_none(body), "the options"), "dataset": self._find_dataset_id(data)}

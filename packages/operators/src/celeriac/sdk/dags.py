@@ -7,7 +7,7 @@ import functools
 import inspect
 import re
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
@@ -16,21 +16,17 @@ from ..runtime.signatures import read_signature
 from . import hints
 from .display import Card, Displayed, notify
 from .documents import Document, dump_yaml, write_docstring
-from .editions import DEPLOYERS, apply_edition, apply_rare_positive, check_edition, has_model_output
 from .errors import DagError, Json
 from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
 from .frames import Dataset
 from .graph import Duration, Graph, Node, building
 from .inputs.keywords import refuse_unknown
-from .projects import PROJECT_FILE, Project, find_project
+from .projects import Project, find_project
 
 if TYPE_CHECKING:
     from .differences.report import Difference
     from .runs import Run
-
-_WORKFLOW_KEYS = {"wait", "run", "for_each", "allow_failure", "on_timeout"}
-_WORKFLOW_ALGORITHMS = {"command", "http", "values", "last_value", "wait_file", "wait_sql", "wait_http"}
 
 
 @dataclass(frozen=True)
@@ -53,7 +49,7 @@ class DagSettings(TypedDict, total=False):
     """The top-level keys in docs/reference/document-format.md. `after` and `start_paused` are those of `schedule`."""
 
     name: str
-    edition: Literal[2027]
+    edition: Literal[2027]  # Accepted, without effect.
     description: str | None
     owner: str
     tags: Sequence[str]
@@ -86,6 +82,7 @@ class Testable(ABC):
         interval: tuple[datetime.datetime, datetime.datetime] | None = None,
         check: bool = True,
         connections: Mapping[str, str | Mapping[str, Any]] | None = None,
+        writable: Collection[str] = (),
     ) -> Run:
         """Runs the DAG in this process, without a server. Raises RunFailed unless it succeeds or `check` is false.
 
@@ -95,13 +92,14 @@ class Testable(ABC):
             interval: The previous due time and that of this run. Both are the current time by default.
             connections: By name, as a worker's variable would define them. SQL operators really run on these.
                 Only Python operators get any other from its variable.
+            writable: The supplied connections that `write_sql` may write to, besides those to SQLite.
         """
         from .testing.walk import Walk
 
         if interval and isinstance(self, Dag) and (zone := self._find_source_zone()):
             start, end = (each.astimezone(zone) if getattr(each, "tzinfo", None) else each for each in interval)
             interval = start, end
-        walk = Walk(self.compile(), parameters or {}, inputs or {}, interval, connections or {})
+        walk = Walk(self.compile(), parameters or {}, inputs or {}, interval, connections or {}, writable)
         return walk.run().wait(progress=False, check=check)
 
 
@@ -116,7 +114,6 @@ class Dag(Displayed, Testable):
         if not inspect.isfunction(function):
             raise DagError('@dag takes a function; pass its options by name, as in @dag(name="churn")')
         refuse_unknown(settings, DagSettings, "@dag has no option {}; it has {}")
-        check_edition(settings.get("edition"))
         if settings.get("frames") not in (None, "pandas", "plain"):
             raise DagError(f'frames must be "pandas" or "plain", got {settings["frames"]!r}')
         if settings.get("table_files") not in (None, "always", "on_demand"):
@@ -136,19 +133,10 @@ class Dag(Displayed, Testable):
         if (graph := building.get()) is not None:
             known = len(graph.nodes)
             result = self.function(*args, **keywords)
-            settings = apply_edition(self._settings)
-            frames = settings.get("frames")
+            frames = self._settings.get("frames")
             for node in list(graph.nodes.values())[known:]:
                 if frames and node.details.get("algo_name") == "python":
                     node.details.setdefault("params", {}).setdefault("frames", frames)
-                is_trainer = node.details.get("algo_name") == "python" and has_model_output(
-                    node.details.get("params", {})
-                )
-                if settings.get("list_answers") and is_trainer:
-                    node.details["params"].setdefault("list_answers", True)
-                if settings.get("require_inputs") and node.details.get("algo_name") in DEPLOYERS:
-                    node.details.setdefault("params", {}).setdefault("require_inputs", True)
-                apply_rare_positive(node.details, settings)
                 self._pass_defaults(node)
             return result
         if args or keywords:
@@ -181,8 +169,7 @@ class Dag(Displayed, Testable):
 
         code = inspect.unwrap(self.function).__code__
         project = find_project(code.co_filename)
-        edition = self._settings.get("edition") or (project and project.content.get("edition"))
-        graph = Graph(code.co_filename, has_edition=bool(edition))
+        graph = Graph(code.co_filename)
         token = building.set(graph)
         try:
             parameters, arguments = self._declare_parameters()
@@ -206,7 +193,7 @@ class Dag(Displayed, Testable):
             building.reset(token)
         details = {node.id: node.details for node in graph.nodes.values()}
         content = omit_none(settings)
-        if parameters or ("edition" not in content and _needs_parameters_key(content, details)):
+        if parameters:
             content["parameters"] = parameters
         content["dag"] = {"operator_rels": _write_edges(graph), "operator_details": details}
         units = Namespace({}, code.co_filename).units
@@ -232,10 +219,7 @@ class Dag(Displayed, Testable):
         return read_zone(first._write_settings(None)) or first._find_source_zone()
 
     def _write_settings(self, project: Project | None) -> Json:
-        settings: Json = {"name": self.name, "edition": None, **self._settings}
-        if settings["edition"] is None and project is not None:
-            settings["edition"] = project.content.get("edition")
-            check_edition(settings["edition"], f"edition in {PROJECT_FILE}")
+        settings: Json = {"name": self.name, **self._settings}
         if (after := settings.pop("after", None)) is not None:
             schedule = settings.get("schedule") or {}
             if isinstance(schedule, str):
@@ -313,18 +297,6 @@ def _write_event(event: object) -> Json:
     raise DagError(
         f'after cannot hold a {type(event).__name__}; use a DAG or its name, a Dataset, {{"dataset": 7}} '
         'or Drift("model")'
-    )
-
-
-def _needs_parameters_key(settings: Json, details: dict[str, Json]) -> bool:
-    """Without the key, references to the run's times stay text, and release 0.2 takes any other for text too."""
-    schedule = settings.get("schedule")
-    return (
-        re.search(r"run\.|x-reads-interval|\$\{\{ (operators\.|item\b)", str(details)) is not None
-        or "timeout" in settings
-        or (isinstance(schedule, dict) and "after" in schedule)
-        or any(_WORKFLOW_KEYS & each.keys() or each.get("trigger_rule") == "finally" for each in details.values())
-        or any(each.get("algo_name") in _WORKFLOW_ALGORITHMS for each in details.values())
     )
 
 

@@ -249,10 +249,10 @@ def _list_rows(table: object) -> Expression:
 
 
 class Graph:
-    def __init__(self, filename: str, *, has_edition: bool = False) -> None:
+    def __init__(self, filename: str) -> None:
         from .capture.compilation import Compilation
 
-        self.compilation = Compilation(has_edition=has_edition)
+        self.compilation = Compilation()
         self.nodes: dict[str, Node] = {}
         self.filename = filename
         self._readers: dict[object, Step] = {}

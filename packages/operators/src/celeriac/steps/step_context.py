@@ -55,7 +55,7 @@ class StepContext:
         if self._interval is not None:
             return self._interval
         if self.recorder.is_in_run:
-            raise InvalidParams("this manual run has no interval; give the DAG an edition, or the run a due time")
+            raise InvalidParams("this manual run has no interval; publish the DAG again, or give the run a due time")
         raise InvalidParams("a direct call has no interval; pass ctx=StepContext(interval=(start, end))")
 
     @property

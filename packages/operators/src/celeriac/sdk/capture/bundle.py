@@ -78,7 +78,7 @@ def capture_code(
     user_code = "\n".join(each.text for each in namespace.units)
     is_in_project = bool(namespace.file and find_project(namespace.file))
     collector = Collector(namespace, decoration)
-    if is_in_project and compilation.has_edition:
+    if is_in_project:
         collector.relative_paths = _list_relative_paths(user_code, entry)
     function = collector.add_definition(target)
     for other in others:

@@ -20,8 +20,7 @@ _EDITED = (
 
 
 class Compilation:
-    def __init__(self, *, has_edition: bool = False) -> None:
-        self.has_edition = has_edition
+    def __init__(self) -> None:
         # Each has the user's file, the line and the message. Without a file, it is about the DAG.
         self.warnings: dict[tuple[str, int, str], None] = {}
         self.project = ProjectFiles()
@@ -32,7 +31,7 @@ class Compilation:
 
     def pack_code(self, home: Place, code: Code, places: Mapping[int, tuple[str, int]], user_code: str = "") -> Packed:
         """`places` has the user's file or cell, and the line there, for each line of `code.text`. Raises DagError."""
-        selection = Selection(self.project, home, has_edition=self.has_edition)
+        selection = Selection(self.project, home)
         packed = Packer(selection, code).pack()
         for source, line, message, is_error in packed.notes:
             label = name_file(str(selection.places.get(source, code.entry).location)) if line else ""

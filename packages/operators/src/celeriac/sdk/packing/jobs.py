@@ -47,7 +47,7 @@ def _pack_file(job: Json, project: ProjectFiles, home: Place) -> tuple[Packed, s
         # A file from outside the document's folder runs as if it were started at the top of the project.
         path = entry.location.relative_to(home.bound).as_posix()
         home, entry = Place(home.bound, ".", home.bound), entry._replace(path=path)
-    selection = Selection(project, home, has_edition=job["has_edition"])
+    selection = Selection(project, home)
     if path.startswith("/") or (entry and path.startswith("../")):
         fault = f"{path} must be a relative path inside the project; move the file or the document"
     elif entry is None:

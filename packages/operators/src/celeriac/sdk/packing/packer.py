@@ -47,7 +47,7 @@ def normalize_path(written: str) -> str:
 
 def pack_folder(project: ProjectFiles, home: Place, written: str) -> Packed:
     """The working folder of a command."""
-    selection, wish = Selection(project, home, has_edition=True), Wish(is_required=True, is_listed=True)
+    selection, wish = Selection(project, home), Wish(is_required=True, is_listed=True)
     path = normalize_path(written)
     found = project.find(home, path) or project.find(Place(home.bound, ".", home.bound), path)
     if found is None or not found.location.is_dir():
@@ -76,19 +76,18 @@ class Packer:
         # A relative path may start in any of these folders.
         self._starts = dict.fromkeys([self._home, code.entry.parent, self._top])
         self._texts = [(text, Wish(), self._home) for text in _list_texts(code.arguments)]
-        self._legacy = "always" if code.is_live else "checked"
         self._has_includes = False
 
     def pack(self) -> Packed:
         code, selection = self._code, self._selection
         selection.ports += map(normalize_path, code.ports)
         if code.text is None:
-            selection.add(code.entry, Wish(is_required=True, is_listed=True, legacy=self._legacy))
+            selection.add(code.entry, Wish(is_required=True, is_listed=True, is_declared=code.is_live))
         else:
             selection.reserved.add(code.entry.path)
         if not code.is_live and "/" in code.entry.path:
             # The worker imports the file as a member of its packages.
-            self._import(code.entry.parent.path.replace("/", "."), code.entry, Wish(is_required=True, legacy="checked"))
+            self._import(code.entry.parent.path.replace("/", "."), code.entry, Wish(is_required=True))
         self._follow(code.listed, code.entry)
         batch = [] if code.text is None else [self._scan(code.entry, code.text)]
         while batch := [*batch, *self._scan_new_modules()]:
@@ -139,7 +138,7 @@ class Packer:
         folder = module.parent
         # Comments come first, because they overrule the other rules.
         for kind, text, line in sorted(references, key=lambda each: (each.kind != "exclude", each.kind != "include")):
-            wish = Wish(module.path, line, is_required=True, legacy=self._legacy)
+            wish = Wish(module.path, line, is_required=True, is_declared=self._code.is_live)
             if kind == "exclude":
                 self._selection.excluded += [normalize_path(text), normalize_path(f"{folder.path}/{text}")]
             elif kind == "import":
@@ -147,7 +146,7 @@ class Packer:
             elif kind == "text":
                 self._texts.append((text, Wish(module.path, line), folder))
             elif kind == "include":
-                self._include(text, [folder, self._home], wish._replace(legacy="checked"))
+                self._include(text, [folder, self._home], wish._replace(is_declared=False))
             else:
                 # The option `files` starts beside the code that gives it, which for a script is the DAG.
                 self._include(text, [self._home if self._code.text is None else folder], wish)
@@ -202,8 +201,7 @@ class Packer:
         if is_near or name in sys.stdlib_module_names or PROJECT_FILE not in project.list_names(self._top.location):
             return near
         found = find_members(project, self._top, name)
-        # An older document may rely on the copy of that package that is installed on the workers.
-        if self._selection.has_edition and (sources := project.find(self._top, "src")):
+        if sources := project.find(self._top, "src"):
             found += find_members(project, sources._replace(path="."), name)
         return [*near, *found]
 
@@ -211,7 +209,7 @@ class Packer:
         """Tries a text as a module's name, both absolute and inside the module's package."""
         if not re.fullmatch(r"\.*\w[\w*]*(?:\.[\w*]+)*|\.\*", text):
             return False
-        wish = Wish(module.path, line, legacy="" if self._code.is_live else "checked")
+        wish = Wish(module.path, line)
         names = [text] if text == ".*" else [text.lstrip("."), f".{text.lstrip('.')}"]
         return sum(self._import(name, module, wish) for name in names) > 0
 
@@ -263,9 +261,7 @@ class Packer:
 
     def _add_file(self, place: Place, wish: Wish) -> None:
         if place.location != self._code.entry.location:
-            is_near = self._home.location in place.location.parents
-            was_sent = is_near and not self._code.is_live and (wish.source or isinstance(self._code.arguments, list))
-            self._selection.add(place, wish._replace(legacy="checked" if was_sent else ""))
+            self._selection.add(place, wish)
 
     def _list_libraries(self) -> list[str]:
         """A function of a shared module may never be called by this operator, so its imports are left out."""

@@ -38,8 +38,8 @@ class Wish(NamedTuple):
     is_required: bool = False
     # The user has listed this very path, which overrules git and a guess at its content.
     is_listed: bool = False
-    # Before editions, such a file was sent: `checked` unless its name or a key forbade that, or `always`.
-    legacy: str = ""
+    # Python code lists or imports the file, so it is sent even from a folder that a script's port fills.
+    is_declared: bool = False
 
 
 class Note(NamedTuple):
@@ -62,8 +62,8 @@ class Packed:
 
 
 class Selection:
-    def __init__(self, project: ProjectFiles, home: Place, *, has_edition: bool) -> None:
-        self.project, self.home, self.has_edition = project, home, has_edition
+    def __init__(self, project: ProjectFiles, home: Place) -> None:
+        self.project, self.home = project, home
         self.places: dict[str, Place] = {}
         self.contents: dict[str, bytes] = {}
         self.excluded: list[str] = []
@@ -73,7 +73,6 @@ class Selection:
         self.reserved: set[str] = set()
         self._sizes: dict[str, int] = {}
         self._bytes = 0
-        self._needed: set[str] = set()
         self._notes: dict[Note, None] = {}
         self._refusals: dict[Path, Note] = {}
 
@@ -100,7 +99,7 @@ class Selection:
                 return
             is_dbt = is_dbt and (path.endswith(".sql") or bool(_DBT_SCHEMA.search(content)))
             fault = _inspect_content(path, content, wish, is_forced=bool(refusal))
-            if is_dbt and fault == _SECRET_INSIDE and not self._is_legacy(wish):
+            if is_dbt and fault == _SECRET_INSIDE:
                 # dbt builds whichever files it finds, so it would succeed without these models or tests.
                 line = find_in_file(path, content.decode(errors="replace"))[0].line
                 advice = 'read it with env_var, or add the comment "# celeriac: not a secret" to that line'
@@ -112,8 +111,6 @@ class Selection:
             self._bytes += size
             if self._bytes <= MAX_BYTES:
                 self.contents[path] = content
-        if wish.legacy or wish.is_required or path.endswith(".py"):
-            self._needed.add(path)
 
     def add_tree(self, place: Place, wish: Wish, above: tuple[Path, ...] = ()) -> None:
         """`above` has the real paths of the enclosing folders, so that a link to one of them ends the descent."""
@@ -121,7 +118,7 @@ class Selection:
         # Nobody misses these inside a folder.
         if above and (refusal or "").endswith(("hidden", "generated")):
             return
-        if above and not wish.is_listed and not self._is_legacy(wish) and self._is_ignored(place):
+        if above and not wish.is_listed and self._is_ignored(place):
             return
         if not place.location.is_dir():
             self.add(place, wish)
@@ -140,16 +137,13 @@ class Selection:
         """`advice` says how to make the bundle smaller."""
         paths = {*self.places, *self.contents}
         encoded = self._encode(paths)
-        optional = self.places.keys() - self._needed
-        if encoded is None and not self.has_edition and (encoded := self._encode(paths - optional)):
-            self.report(Wish(), f"{self._describe_excess(paths)}; {len(optional)} of them are not packed; {advice}")
         if encoded is None:
             self.report(Wish(is_required=True), f"{self._describe_excess(paths)}; {advice}")
         notes = [*self._refusals.values(), *self._notes]
         if encoded is None or any(note.is_error for note in notes):
             return Packed("", {}, notes)
         modules = {path: each.location for path, each in self.places.items() if path.endswith(".py")}
-        return Packed(*encoded, notes, {path: file for path, file in modules.items() if path in encoded[1]})
+        return Packed(*encoded, notes, modules)
 
     def _encode(self, paths: set[str]) -> tuple[str, Json] | None:
         """The id and the files, unless they exceed a limit."""
@@ -174,32 +168,25 @@ class Selection:
         if not refusal:
             return True
         is_mild = refusal in (IGNORED, _SECRET_INSIDE)
-        is_sent = self._is_legacy(wish) and (is_mild or wish.legacy == "always") and "is outside" not in refusal
-        if is_sent and (wish.is_listed or refusal == _SECRET_INSIDE):
-            return True  # The search for stored secrets reports it.
-        outcome = "but is packed, which edition 2027 would not do" if is_sent else "so it is not packed"
         advice = f'; to send it on purpose, add "# celeriac: include {place.path}"' if is_mild and wish.source else ""
-        is_error = wish.is_required and not is_sent and not is_mild
+        is_error = wish.is_required and not is_mild
         if is_error or place.location not in self._refusals:
-            message = f"{place.path} {refusal}, {outcome}{advice}"
+            message = f"{place.path} {refusal}, so it is not packed{advice}"
             self._refusals[place.location] = Note(wish.source, wish.line, message, is_error)
-        return is_sent
-
-    def _is_legacy(self, wish: Wish) -> bool:
-        return bool(wish.legacy) and not self.has_edition
+        return False
 
     def _is_ignored(self, place: Place) -> bool:
         repository = self.project.find_repository(place.location.parent)
         if repository is None:
             return False
-        if self.project.list_ignored(repository) is None and self.has_edition and (repository / ".gitignore").exists():
+        if self.project.list_ignored(repository) is None and (repository / ".gitignore").exists():
             self.report(Wish(), "git did not list the ignored files, so they may be packed; see `git status`")
         # A folder of generated DAGs is ignored as a whole.
         is_generated = self.project.is_ignored(self.home.location) and self.home.location in place.location.parents
         return not is_generated and self.project.is_ignored(place.location)
 
     def _is_excluded(self, path: str, wish: Wish) -> bool:
-        is_kept = path.endswith(".py") or wish.legacy == "always"
+        is_kept = path.endswith(".py") or wish.is_declared
         if not is_kept and any(f"{path}/".startswith(f"{each}/") for each in self.ports):
             return True
         return any(f"{path}/".startswith(f"{each}/") or fnmatch.fnmatchcase(path, each) for each in self.excluded)

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass
 from typing import Any
 
 from ...artifacts.tables import read_sidecar
@@ -35,19 +36,18 @@ _LAST_VALUE = "algo_local_last_value"
 _WRITERS = ("algo_local_write_file", "algo_local_write_dataset", "algo_dc_write")
 # The worker's part of a deployment only packs and checks the model. Registering it is the scheduler's part.
 _HARMLESS = (_PYTHON, "algo_local_model_deploy", "algo_local_pass_through")
+_TRUE_BY_DEFAULT = {"rare_positive", "require_inputs"}
 
 
 @dataclass(frozen=True)
 class Attempts:
     workspace: Workspace
     inputs: Inputs
-    # The DAG's option `frames`, as a parameter of Python operators.
-    frames: Json
+    # The default parameters of Python operators, such as the DAG's option `frames`.
+    defaults: Json
     connections: Mapping[str, Definition]
-    # In release 0.4, `write_sql` wrote nothing, so a test without an edition may supply a real database. That release
-    # refused all other SQL operators, so a connection becomes writable once one of them runs on it.
+    # The connections that `write_sql` may write to, besides those to SQLite. Any other may be a real database.
     writable: set[str]
-    _unwritten: set[str] = field(default_factory=set)
 
     def run(self, name: str, node: Node, wired: Json, look_up: Callable[[str], Any]) -> Json:
         """Raises CeleriacError if the caller must supply something, or else the operator's error."""
@@ -55,11 +55,14 @@ class Attempts:
         algo_name = manifest.get("algo_name", "")
         arguments = _fill_arguments(node.details, manifest, look_up)
         if algo_name == _PYTHON:
-            params = (
-                self.frames | node.details["params"] | {"args" if isinstance(arguments, list) else "params": arguments}
-            )
+            place = "args" if isinstance(arguments, list) else "params"
+            params = self.defaults | node.details["params"] | {place: arguments}
         else:
             params = _rename_params(manifest, arguments) if manifest else {}
+            # The server compiles these defaults into a plan.
+            for default in _TRUE_BY_DEFAULT & manifest.get("params", {}).get("properties", {}).keys():
+                if params.get(default) is None:
+                    params[default] = True
         if (key := name if name in self.inputs.results else node.id) in self.inputs.results:
             given = self.inputs.results[key]
             given = given(arguments) if callable(given) else given
@@ -68,7 +71,7 @@ class Attempts:
             if algo_name == _LAST_VALUE:
                 return _answer_last_value(params, given)
             if algo_name != _READ_FILE:
-                return store_result(name, node, given, self.workspace, self.frames)
+                return store_result(name, node, given, self.workspace, self.defaults)
             unused = ["uri", "connection", "format"]
             if not isinstance(given, str | os.PathLike):  # A frame has no text to which these could apply.
                 unused += LAYOUT_OPTIONS + NOTATION_OPTIONS
@@ -103,16 +106,15 @@ class Attempts:
                 return self._pass_on(name, wired)
             database = f'test(connections={{"{key}": "sqlite:///test.db"}})'
             raise _ask_for_result(node, f"a test does not run {name} without a database, as in {database}")
-        advice = f'to let write_sql write to the connection "{key}" of this test, give the DAG edition=2027'
-        if algo_name == WRITE_SQL and key not in self.writable:
-            notify(advice)
-            self._unwritten.add(key)
-            return self._pass_on(name, wired)
-        if key in self._unwritten:
-            raise _ask_for_result(node, f"{name} would miss rows that were not written ({advice})")
-        self.writable.add(key)
+        connections = self._load_connections(name, [key])
+        is_sqlite = re.match(r"sqlite\b", connections.get(key, {}).get("url") or "", re.IGNORECASE)
+        if algo_name == WRITE_SQL and not is_sqlite and key not in self.writable:
+            raise CeleriacError(
+                f'{name} would write to the connection "{key}", which is not SQLite and may be a real database; '
+                f'if it is meant for tests, allow that with test(writable=["{key}"])'
+            )
         try:
-            return self.workspace.execute(name, algo_name, params, wired, self._load_connections(name, [key]))
+            return self.workspace.execute(name, algo_name, params, wired, connections)
         except NotYet as wait:
             raise _ask_for_result(node, f"{name} would wait, because {wait}, and a test does not wait") from None
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import datetime as dt
 import json
 from bdb import BdbQuit
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from typing import Any
 
@@ -18,7 +18,6 @@ from ...manifests import registry
 from ...storage import uris
 from ...values.forms import decode, encode
 from ..documents import Document
-from ..editions import apply_edition, apply_rare_positive
 from ..errors import CeleriacError, Json
 from ..graph import Node
 from .attempts import Attempts, find_manifest
@@ -46,19 +45,18 @@ class Walk:
         inputs: Mapping[Any, Any],
         interval: tuple[dt.datetime, dt.datetime] | None,
         connections: Mapping[str, Definition],
+        writable: Collection[str],
     ) -> None:
         registry.forget_user_algorithms()
-        content = apply_edition(yaml.safe_load(document.source))
+        content = yaml.safe_load(document.source)
         self._document, self._name, self._nodes = document, content["name"], document.nodes
         supplied = Inputs(self._nodes, content.get("parameters", {}), parameters, inputs)
         self._fixed = RunValues(content, supplied.parameters, interval)
-        for node in self._nodes.values():
-            apply_rare_positive(node.details, content)
         self._order = Order(self._nodes)
         self._workspace = Workspace([node.bundle for node in self._nodes.values() if node.bundle], self._fixed.context)
-        defaults: dict[str, Any] = {name: content[name] for name in ("frames", "list_answers") if name in content}
-        writable = {name.lower() for name in connections} if content.get("tests_write") else set()
-        self._attempts = Attempts(self._workspace, supplied, defaults, connections, writable)
+        defaults = {"frames": content.get("frames", "pandas"), "list_answers": True}
+        names = {name.lower() for name in ([writable] if isinstance(writable, str) else writable)}
+        self._attempts = Attempts(self._workspace, supplied, defaults, connections, names)
         self._outcomes: dict[str, Outcome] = {}
         for node in self._nodes.values():
             if source := self._find_source(node.details.get("for_each")):
