@@ -1350,7 +1350,6 @@ elsewhere:
   - says: [A program that follows the manual of the last release keeps working]
     tests:
       - test/surface/surface.test.ts > everything that the manual of the last release shows still exists
-      - apps/cli/test/released-exports/values.test.ts > %s exports every value of the release
       - packages/operators/tests/compatibility/test_released_surface_unit.py > test_released_names_and_signatures_still_exist
   - says: [Messages and data of earlier releases are still read]
     tests:

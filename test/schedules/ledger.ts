@@ -262,7 +262,6 @@ class Ledger {
     const { url, token } = this.#platform.api
     const headers = {
       authorization: `Bearer ${token}`,
-      'x-celeriac-api': '3',
       'content-type': 'application/json',
     }
     return fetch(`${url}/api/v1/${path}`, {

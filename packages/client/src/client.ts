@@ -10,20 +10,7 @@ export interface Page<Item> {
   readonly next_cursor: string | null
 }
 
-/** Up to 0.4.0, these took their options where they now take a query or a body. Such calls still work. */
-interface EarlierMethods {
-  readonly listWorkers: (options: CallOptions) => ResultOf<'listWorkers'>
-  readonly listQueues: (options: CallOptions) => ResultOf<'listQueues'>
-  readonly addTeam: (team: string, options?: CallOptions) => ResultOf<'addTeam'>
-}
-const earlierOptionsAt: Partial<Record<Operation, number>> = { listWorkers: 0, listQueues: 0, addTeam: 1 }
-
-const isCallOptions = (value: unknown): boolean =>
-  typeof value === 'object' &&
-  value !== null &&
-  ['signal', 'timeoutMs', 'headers', 'onResponse', 'idempotencyKey'].some((key) => key in value)
-
-type Methods = EarlierMethods & {
+type Methods = {
   readonly [O in Operation]: (...args: [...ArgumentsOf<O>, options?: CallOptions]) => ResultOf<O>
 }
 type WaitOptions = Pick<CallOptions, 'signal'>
@@ -71,9 +58,7 @@ export function createClient(options: ClientOptions): Client {
 
 function createMethod(transport: Transport, operation: Operation): (...args: unknown[]) => unknown {
   const [, answer, more]: OperationSpec = operations[operation]
-  const at = earlierOptionsAt[operation]
   return (...args) => {
-    if (at !== undefined && isCallOptions(args[at])) args.splice(at, 0, undefined)
     const [request, options] = buildRequest(operation, args) as [ApiRequest, CallOptions?]
     if (more?.events === true) return flatten(transport.readEvents(request, options))
     return answer === 'file' ? transport.read(request, options) : transport.send(request, options)

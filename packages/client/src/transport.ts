@@ -138,7 +138,7 @@ export class Transport {
     if (request.operation !== undefined && /\/\.{0,2}(\/|$)/.test(request.path))
       throw new ApiError(404, { code: 'INVALID_PATH', detail: 'a name or id cannot be empty, "." or ".."' })
     const { token, session, team } = this.#options
-    // Without revision 2, the server reports a waiting operator as running.
+    // Without this header, a scheduler of 0.6.0 reports a waiting operator as running. Later ones ignore it.
     const headers: Record<string, string> = { accept, 'x-celeriac-api': '5' }
     if (typeof token === 'string') headers['authorization'] = `Bearer ${token}`
     if (typeof team === 'string') headers['x-celeriac-team'] = team

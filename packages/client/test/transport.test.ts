@@ -242,22 +242,3 @@ test('a streamed upload does not keep the chunks that it has sent', async () => 
   expect(asked[0].body.length).toBe(16 * 2 ** 20)
   expect(Number.parseFloat(stdout)).toBeLessThan(8)
 })
-
-test('options still work in the place that they had in 0.4.0', async () => {
-  const sent: unknown[] = []
-  const client = createClient({
-    server: 'http://127.0.0.1:22000',
-    async fetch(url, init) {
-      sent.push([String(url).split('/v1')[1], new Headers(init?.headers).get('x-key'), init?.body ?? null])
-      return Response.json({})
-    },
-  })
-  const options = { headers: { 'x-key': 'k' } }
-  await client.listWorkers(options)
-  await client.listWorkers({ limit: 1 }, options)
-  await client.listQueues(options)
-  await client.addTeam('risk', options)
-  expect(sent).toEqual(
-    ['/workers', '/workers?limit=1', '/queues', '/teams/risk'].map((path) => [path, 'k', null]),
-  )
-})

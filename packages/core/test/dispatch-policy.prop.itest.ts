@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { grantSlots, comparePools, poolModes, reserveFor, measureUsage, sumOf } from '../src/index.ts'
-import { assignSlots, leadKey, standingsOf, type Demand, type Pool } from '../src/index.ts'
+import { type Demand, type Pool } from '../src/index.ts'
 import { aPool, play, runningAt, type Execution } from './pool-model.ts'
 
 const seeded = { seed: 23, numRuns: 25 }
@@ -77,15 +77,6 @@ test('pools and runs are ordered anew after each assignment', () => {
   const runs = [aDemand('x', 'a', 2), aDemand('y', 'a', 1)]
   expect(assigned(4, [aPool('a', { mode: 'fair' })], runs)).toBe('yxyx')
   expect(assigned(4, [aPool('a', { mode: 'fifo' })], runs)).toBe('yyyy')
-})
-
-test('the released names of the policy still work', () => {
-  const standings = standingsOf([aDemand('a', 'a', 0), aDemand('b', 'b', 0)], aPool, () => 1)
-  const leads = new Map([[leadKey('local', 'a'), 100]])
-  expect(assignSlots({ standings, leads, reserveOf: () => 1 }, 9).map(({ runId }) => runId)).toEqual([
-    'b',
-    'b',
-  ])
 })
 
 test('operators that need scarce resources leave the other slots to younger runs', () => {

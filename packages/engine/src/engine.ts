@@ -100,8 +100,6 @@ export class Engine {
 
   /** The usage of the pools over all schedulers, or null while pools are not in use. */
   readonly poolUsage = (): readonly ExecutorUsage[] | null => this.#state.dispatcher.pools.usage
-  /** @deprecated Use `poolUsage`. */
-  readonly poolStandings = this.poolUsage
 
   /** Counts the operators in memory that run or wait for a worker. */
   countDemand(): ClassDemand[] {

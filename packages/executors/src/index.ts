@@ -16,7 +16,6 @@ export {
   defaultLogLimits,
   type LogLimits,
   executorMetricTable,
-  type ExecutorCounts,
   type PythonCommand,
   type MemoryBound,
 } from '@celeriac/python-pool'
@@ -25,20 +24,12 @@ export { BaseExecutor, type BaseExecutorOptions } from './own/base-executor.ts'
 export type { ExecutorBehaviour, ExecutorContext, Job } from './own/behaviour.ts'
 export { loadExecutor, type ExecutorFactory } from './own/load-executor.ts'
 export {
-  fileReader,
-  type ArtifactReader,
   loadDeployment,
   reportServing,
   type LoadedDeployment,
   type Scorer,
-  type ServingReport,
-  type LoadDeployment,
   servingMetricTable,
-  defaultModelServerLimits,
   ModelServer,
-  type ModelServerLimits,
   type ModelServerOptions,
-  type PredictRequest,
   type PredictResponse,
-  type RoutedVersions,
 } from '@celeriac/serving/scoring'

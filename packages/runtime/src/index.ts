@@ -31,23 +31,5 @@ export { sweepCopies } from './sweep-copies.ts'
 export * from './waiting.ts'
 export { isOutage } from './outage.ts'
 
-// These names were released here.
-export {
-  type AttemptKey,
-  type ArtifactLayout,
-  artifactLayout,
-  fileUrlOf,
-  pathOf,
-  isBelow,
-  artifactRootUrl,
-  type JobFile,
-  JobFolder,
-  type LogWriter,
-  type LogWriterOptions,
-  createLogWriter,
-  type LogPage,
-  type LogTail,
-  readLogTail,
-  type LogPageQuery,
-  readLogPage,
-} from '@celeriac/artifacts'
+// The example of a custom executor imports this from here.
+export { fileUrlOf } from '@celeriac/artifacts'

@@ -23,8 +23,6 @@ export interface WarmProgress {
 export interface WarmOptions {
   /** Only workers that already serve a model of this name load the version. */
   readonly ifServing?: string
-  /** The longest wait. The default is a minute. */
-  readonly waitMs?: number | undefined
   /** Ends the wait. The workers go on loading. */
   readonly signal?: AbortSignal
   /** Called with each report while a worker is loading. */
@@ -61,7 +59,7 @@ export class PredictFleet {
 
   /** Has the workers load a version beside those that they serve. Resolves with null when traffic can switch to it. */
   async warm(uri: string, options: WarmOptions = {}): Promise<WarmProblem | null> {
-    const { ifServing, signal, onProgress, waitMs = longestWarmMs } = options
+    const { ifServing, signal, onProgress } = options
     const workers = await this.#countWorkers(roundMs)
     if (workers === 0) return null
     if (workers === null)
@@ -78,10 +76,10 @@ export class PredictFleet {
       if (signal?.aborted === true) finish(null)
       else if (failed)
         finish({ kind: 'failed', text: `cannot be loaded on ${failed.worker}: ${failed.error}` })
-      else if (loading.size > 0 && round * roundMs >= waitMs)
+      else if (loading.size > 0 && round * roundMs >= longestWarmMs)
         finish({
           kind: 'late',
-          text: `was still loading on ${[...loading.values()].slice(0, 3).join(', ')} after ${waitMs / 1_000} seconds`,
+          text: `was still loading on ${[...loading.values()].slice(0, 3).join(', ')} after ${longestWarmMs / 1_000} seconds`,
         })
       else if (loading.size > 0) onProgress?.({ loaded: live.size - loading.size, workers: live.size })
       else if (live.size === 0 && heard.size > 0)

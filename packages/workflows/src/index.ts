@@ -97,7 +97,6 @@ export { identifyOwned, subjectKinds } from './attention/occurrences.ts'
 export { type AttentionDeps, readAttention } from './attention/read-attention.ts'
 export { listReplacedDatasets } from './inputs/replaced-datasets.ts'
 export { pinDags } from './inputs/dag-pins.ts'
-export * from './moved.ts'
 export {
   checkApprovals,
   claimObject,

@@ -113,20 +113,22 @@ test('a decision needs the role and its scope, and never reaches a rerun', async
   expect((await api.waitForRun(id)).state).toBe(winner)
 })
 
-test('a released client sees no state or event that it does not know', async () => {
+test('a plain request sees that an operator waits, and so does a client that sends x-celeriac-api', async () => {
   const id = await submit({ ok: gate({ notify: 'on-call' }) })
   await reach(id, 'ok', { state: 'waiting' })
   const run = await platform.call('GET', `runs/${id}`)
-  expect(runSchema.parse(run).operators).toMatchObject([{ state: 'running', wait: { kind: 'approval' } }])
+  expect(runSchema.parse(run).operators).toMatchObject([{ state: 'waiting', wait: { kind: 'approval' } }])
   expect((await platform.call('GET', 'runs?counts=true&limit=1')).items[0].operator_counts).toEqual({
-    running: 1,
+    waiting: 1,
   })
-  expect((await platform.call('GET', `runs/${id}/explain`)).operators[0].state).toBe('running')
+  expect((await platform.call('GET', `runs/${id}/explain`)).operators[0].state).toBe('waiting')
   expect((await platform.call('GET', `tasks/${id}`)).stages[0].state).toBe('running')
-  expect((await platform.call('GET', `notifications?run_id=${id}`)).items).toEqual([])
+  expect((await platform.call('GET', `notifications?run_id=${id}`)).items).toMatchObject([
+    { event: 'approval' },
+  ])
   expect((await api.listNotifications({ run_id: id })).items).toMatchObject([{ event: 'approval' }])
-  for await (const event of api.watchRun(id, { headers: { 'x-celeriac-api': '' } })) {
-    expect(event.data.operators[0].state).toBe('running')
+  for await (const event of api.watchRun(id, { headers: { 'x-celeriac-api': '5' } })) {
+    expect(event.data.operators[0].state).toBe('waiting')
     break
   }
   await api.cancelRun(id)

@@ -20,7 +20,7 @@ export async function readInput(file: string): Promise<string> {
   const bytes = await readInputBytes(file)
   // What there is nothing to decide about needs no decoder. UTF-16 without a mark is valid UTF-8 full of NULs.
   if (isUtf8(bytes) && !bytes.includes(0) && bytes[0] !== 0xef) return bytes.toString('utf8')
-  const { decodeText, unreadableText } = await import('@celeriac/contracts')
+  const { decodeText, unreadableText } = await import('@celeriac/dag')
   const decoded = decodeText(bytes)
   if ('text' in decoded) return decoded.text
   const fault = new CliFault('invalid', 'the file cannot be read as text', {

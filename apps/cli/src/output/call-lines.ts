@@ -26,7 +26,7 @@ const stateStyles: Readonly<Record<CallState, Style>> = {
 const stateColumn = (io: Io): Column<Pick<TaskCallSummaryView, 'state' | 'executions'>> => ({
   title: 'state',
   value: ({ state, executions }) => (executions === undefined ? state : `${state}, ran ${executions} times`),
-  paint: (text, { state }) => io.paint(stateStyles[state], text),
+  paint: (text, { state }) => io.paint(stateStyles[state] ?? 'dim', text),
 })
 const idColumn: Column<{ readonly id: string }> = { title: 'id', value: ({ id }) => id }
 const nameColumn: Column<{ readonly name: string | null }> = {

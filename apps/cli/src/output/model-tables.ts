@@ -121,7 +121,7 @@ function servingCheckFacts({ serving_check: check }: ModelView): (readonly [stri
     mismatch: 'mismatch, raw rows get other scores than in the DAG',
   }[check.status]
   return [
-    ['check', summary],
+    ['check', summary ?? check.status],
     ...check.findings.map(({ message }) => ['', oneLine(usePlainNames(message))] as const),
   ]
 }

@@ -57,7 +57,7 @@ const effectWords: Readonly<Record<PlannedEffectView['kind'], string>> = {
 
 function describeEffect(effect: PlannedEffectView): string {
   const { operator_id: id, kind, target, appends, deployment, replaces } = effect
-  const line = `${id} ${effectWords[kind]}${target === '' ? '' : `: ${target}`}`
+  const line = `${id} ${effectWords[kind] ?? kind}${target === '' ? '' : `: ${target}`}`
   if (effect.is_skipped) return `${line} (skipped in this dry run)`
   if (replaces !== undefined)
     return `${line} (replaces ${replaces.is_upload ? 'the upload ' : ''}${replaces.name})`

@@ -18,8 +18,12 @@ const stateStyles: Readonly<Record<OperatorTaskState | RunState, { sign: string;
   upstream_failed: { sign: '✗', style: 'dim' },
 }
 
-export const stateSign = (state: OperatorTaskState | RunState): string => stateStyles[state].sign
-export const stateStyle = (state: OperatorTaskState | RunState): Style => stateStyles[state].style
+/** A newer server may report a state that is unknown here. */
+const findStyle = (state: OperatorTaskState | RunState): { sign: string; style: Style } =>
+  stateStyles[state] ?? { sign: '?', style: 'dim' }
+
+export const stateSign = (state: OperatorTaskState | RunState): string => findStyle(state).sign
+export const stateStyle = (state: OperatorTaskState | RunState): Style => findStyle(state).style
 
 type StateColumn = Column<{ readonly state: OperatorTaskState | RunState }>
 

@@ -74,14 +74,14 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       'VALIDATION_DECODING_LIMIT',
       'LIMIT_DOCUMENTS',
     ],
-    async handle({ headers, query, request }, deps) {
+    async handle({ query, request }, deps) {
       await deps.intake.require()
       const dataset = await receiveDataset(request, query, deps)
       return {
         status: 201,
         headers: { location: `/api/v1/datasets/${dataset.id}` },
         body: {
-          ...datasetView(dataset, headers),
+          ...datasetView(dataset),
           column_changes: dataset.columnChanges,
           inherited_options: dataset.inheritedOptions,
         },
@@ -110,13 +110,11 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     showsOwner: ({ id }) => ['dataset', id],
     query: datasetPageQuerySchema,
     answers: { 200: { description: 'A page of data sets', schema: datasetPageSchema } },
-    async handle({ headers, query: { own, ...query } }, { store, teamGuard }) {
+    async handle({ query: { own, ...query } }, { store, teamGuard }) {
       const team = own ? teamGuard?.chooseTeam() : query.team
       return {
         status: 200,
-        body: pageView(await store.listDatasets(given({ ...query, team })), (each) =>
-          datasetView(each, headers),
-        ),
+        body: pageView(await store.listDatasets(given({ ...query, team })), (each) => datasetView(each)),
       }
     },
   }),
@@ -130,13 +128,13 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     params: datasetParams,
     answers: { 200: { description: 'The data set', schema: datasetSchema } },
     errors: ['NOT_FOUND_DATASET', 'VALIDATION_DATASET_AMBIGUOUS'],
-    async handle({ headers, params }, deps) {
+    async handle({ params }, deps) {
       const dataset = await findDataset(params.id, deps)
       const writer = await deps.store.findDatasetWriter(dataset.id)
       const files = (await deps.store.listDatasetFiles(dataset.id)).map(fileView)
       return {
         status: 200,
-        body: { ...datasetView(dataset, headers), written_by: writer ?? undefined, files },
+        body: { ...datasetView(dataset), written_by: writer ?? undefined, files },
       }
     },
   }),
@@ -214,11 +212,11 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     params: datasetParams,
     answers: { 200: { description: 'The removed data set', schema: removedDatasetSchema } },
     errors: ['NOT_FOUND_DATASET', 'VALIDATION_DATASET_AMBIGUOUS'],
-    async handle({ headers, params }, deps) {
+    async handle({ params }, deps) {
       const { id } = await findDataset(params.id, deps)
       await requireOwner([{ kind: 'dataset', name: String(id) }], deps)
       const failing = await findSchedulesReading(id, deps)
-      const removed = datasetView(await removeDataset(id, deps), headers)
+      const removed = datasetView(await removeDataset(id, deps))
       return { status: 200, body: { ...removed, ...(failing.length > 0 && { failing_schedules: failing }) } }
     },
   }),

@@ -1,10 +1,8 @@
 import type { DatasetReadingView, DatasetView } from '@celeriac/contracts'
 import type { DatasetFile, DatasetReading, DatasetRecord } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
-import type { IncomingHttpHeaders } from 'node:http'
-import { doubtCodeFor } from '../http/api-revision.ts'
 
-export const datasetView = (dataset: DatasetRecord, headers: IncomingHttpHeaders): DatasetView => ({
+export const datasetView = (dataset: DatasetRecord): DatasetView => ({
   id: dataset.id,
   name: dataset.name,
   format: dataset.format,
@@ -14,7 +12,7 @@ export const datasetView = (dataset: DatasetRecord, headers: IncomingHttpHeaders
   sha256: dataset.sha256,
   rename: { ...dataset.rename },
   columns: dataset.columns.map((column) => ({ ...column })),
-  reading: dataset.reading ? readingView(dataset.reading, headers) : null,
+  reading: dataset.reading ? readingView(dataset.reading) : null,
   created_at: isoOf(dataset.createdAt),
 })
 
@@ -23,7 +21,7 @@ export const fileView = ({ createdAt, ...file }: DatasetFile): NonNullable<Datas
   created_at: isoOf(createdAt),
 })
 
-const readingView = (reading: DatasetReading, headers: IncomingHttpHeaders): DatasetReadingView => ({
+const readingView = (reading: DatasetReading): DatasetReadingView => ({
   format: reading.format,
   compression: reading.compression,
   member: reading.member,
@@ -44,7 +42,6 @@ const readingView = (reading: DatasetReading, headers: IncomingHttpHeaders): Dat
   options: [...reading.options],
   doubts: reading.doubts.map((doubt) => ({
     ...doubt,
-    code: doubtCodeFor(headers, doubt.code),
     choices: doubt.choices.map((choice) => [...choice]),
   })),
 })

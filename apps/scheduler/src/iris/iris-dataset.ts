@@ -2,10 +2,10 @@ import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
 import type { Store } from '@celeriac/core'
 import { createHash } from 'node:crypto'
 import { irisCsv, irisMeasures } from './iris-rows.ts'
-import type { IrisTable, IrisRow } from './iris-table.ts'
+import type { IrisStore, IrisRow } from '@celeriac/core'
 
 export interface IrisDatasetDeps {
-  readonly irisTable: IrisTable
+  readonly irisTable: IrisStore
   readonly store: Pick<Store, 'findDatasets' | 'createDataset' | 'noteLooseFile'>
   readonly artifacts: ArtifactLayout
   readonly newId: () => string

@@ -10,7 +10,7 @@ import { z } from 'zod'
 import { articlesForm } from './articles-form.ts'
 import { irisChange, irisIdOf, irisNotFound, irisView, maxIrisRows, newIris } from './iris-rows.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
-import type { IrisTable } from './iris-table.ts'
+import type { IrisStore } from '@celeriac/core'
 
 const list = { errorForm: articlesForm, alsoAt: ['/api/iris.json'] } as const
 const one = {
@@ -24,7 +24,7 @@ const rowChanged = { action: 'iris.update', text: 'a row of the iris table was c
 const theRow = { description: 'The row', schema: irisSchema }
 
 export interface IrisTableDeps {
-  readonly irisTable: IrisTable
+  readonly irisTable: IrisStore
 }
 
 export const irisRoutes: readonly Route<IrisTableDeps>[] = [

@@ -1,7 +1,7 @@
 /** Rows of the iris table between the database, its clients and the file that is trained on. */
 import type { IrisBody, IrisPatch, IrisView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import type { IrisChange, IrisRow, NewIris } from './iris-table.ts'
+import type { IrisChange, IrisRow, NewIris } from '@celeriac/core'
 
 /** Columns of a row as clients and models know them, in the order of the training file. */
 export const irisMeasures = ['sepal_len', 'sepal_width', 'petal_len', 'petal_width'] as const

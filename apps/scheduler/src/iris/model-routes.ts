@@ -19,10 +19,10 @@ import { irisModel, startIrisTraining } from './iris-training.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { requireRunId } from '../runs/operator-task.ts'
 import { predictHeaders, inferQuery, timeoutSOf, type PredictDeps } from '../predict/requests.ts'
-import type { IrisTable } from './iris-table.ts'
+import type { IrisStore } from '@celeriac/core'
 
 export interface IrisModelDeps extends SubmissionDeps, PredictDeps {
-  readonly irisTable: IrisTable
+  readonly irisTable: IrisStore
   readonly artifacts: ArtifactLayout
   /** Whether train and predict answer with JSON text inside a JSON string. */
   readonly isArticlesJsonDouble: boolean

@@ -17,7 +17,6 @@ import {
 } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import { describeMismatches, modelStateView, modelView } from '@celeriac/workflows'
-import { limitWait } from '../http/api-revision.ts'
 import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findFallback, type ModelSwitch, type SwitchRequest } from './model-switch.ts'
@@ -60,14 +59,13 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     answers,
     errors: [...switchErrors, 'CONFLICT_MODEL_ARCHIVED'],
     examples: { SetModelAliasBody: { version: 2 } },
-    handle({ params, body: { version }, query, caller, signal, headers }, deps) {
+    handle({ params, body: { version }, query, caller, signal }, deps) {
       return switchModel(
         deps,
         {
           ...params,
           isNow: query.now,
           signal,
-          waitMs: limitWait(headers),
           favoured: version,
           findTargets: () => [version],
         },
@@ -86,15 +84,13 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     query: switchQuerySchema,
     answers,
     errors: switchErrors,
-    handle({ params, query, caller, signal, headers }, deps) {
+    handle({ params, query, caller, signal }, deps) {
       const findTargets = async ({ name, aliases, canary, shadow }: ModelSummary) =>
         params.alias === championAlias && championAlias in aliases
           ? [await findFallback(deps.store, name, [canary?.version, shadow?.version])]
           : []
-      return switchModel(
-        deps,
-        { ...params, isNow: query.now, signal, waitMs: limitWait(headers), findTargets },
-        () => deps.store.removeModelAlias({ ...params, actor: nameOf(caller) }),
+      return switchModel(deps, { ...params, isNow: query.now, signal, findTargets }, () =>
+        deps.store.removeModelAlias({ ...params, actor: nameOf(caller) }),
       )
     },
   }),
@@ -115,7 +111,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     answers,
     errors: [...switchErrors, 'CONFLICT_MODEL_ARCHIVED'],
     examples: { PromoteModelBody: { version: 2 } },
-    async handle({ params: { name }, body, query, caller, signal, headers }, deps) {
+    async handle({ params: { name }, body, query, caller, signal }, deps) {
       const wanted = body.version === undefined ? { alias: body.alias ?? candidateAlias } : body
       const version = await versionOf(name, wanted, deps.store)
       const change = { name, alias: championAlias, version, actor: nameOf(caller), kind: 'promoted' } as const
@@ -126,7 +122,6 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
           alias: championAlias,
           isNow: query.now,
           signal,
-          waitMs: limitWait(headers),
           favoured: version,
           findTargets: () => [version],
         },
@@ -150,12 +145,10 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     query: switchQuerySchema,
     answers,
     errors: [...switchErrors, 'CONFLICT_MODEL_NO_PREVIOUS'],
-    handle({ params: { name }, query, caller, signal, headers }, deps) {
+    handle({ params: { name }, query, caller, signal }, deps) {
       const findTargets = async () => [(await deps.store.findRollbackVersion(name)) ?? undefined]
-      return switchModel(
-        deps,
-        { name, alias: championAlias, isNow: query.now, signal, waitMs: limitWait(headers), findTargets },
-        () => deps.store.rollbackModel({ name, actor: nameOf(caller) }),
+      return switchModel(deps, { name, alias: championAlias, isNow: query.now, signal, findTargets }, () =>
+        deps.store.rollbackModel({ name, actor: nameOf(caller) }),
       )
     },
   }),
@@ -179,7 +172,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     examples: {
       ModelTrafficBody: { canary: { version: 2, percent: 10 }, shadow: { alias: 'candidate', percent: 100 } },
     },
-    async handle({ params: { name }, body, query, caller, signal, headers }, deps) {
+    async handle({ params: { name }, body, query, caller, signal }, deps) {
       const canary = await shareOf(name, body.canary, deps.store)
       const shadow = await shareOf(name, body.shadow, deps.store)
       const findTargets = async (before: ModelSummary) => [
@@ -196,7 +189,6 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
           alias: null,
           isNow: query.now,
           signal,
-          waitMs: limitWait(headers),
           favoured: canary?.version,
           findTargets,
         },

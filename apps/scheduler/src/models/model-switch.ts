@@ -9,7 +9,6 @@ export interface SwitchRequest {
   readonly findTargets: (before: ModelSummary) => Targets | Promise<Targets>
   readonly isNow: boolean | undefined
   readonly signal: AbortSignal
-  readonly waitMs?: number | undefined
 }
 type Targets = readonly (number | undefined)[]
 type Loading = WarmProgress & { readonly version: number }
@@ -68,7 +67,6 @@ export class ModelSwitch {
     if (model === null || model.archivedAt !== null) return []
     const problem = await this.#fleet.warm(model.uri, {
       signal,
-      waitMs: request.waitMs,
       onProgress: (progress) => this.#waiting.set(request, { version, ...progress }),
     })
     if (problem === null) return []

@@ -12,7 +12,6 @@ import { AppError, type NotificationRecord, type Store } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { isCurrentClient, knowsDoubts, revisionHeader } from '../http/api-revision.ts'
 import type { Notifier } from './notifier.ts'
 
 export interface NotificationDeps {
@@ -41,13 +40,10 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     summary: 'Lists notifications and their delivery status, newest first.',
     access: 'viewer',
     query: notificationQuerySchema,
-    headers: revisionHeader,
     answers: { 200: { description: 'A page of notifications', schema: notificationPageSchema } },
     examples: { NotificationPage: { items: [exampleNotification], next_cursor: null } },
-    async handle({ query: { run_id: runId, ...query }, headers }, { store }) {
-      const withoutApprovals = !isCurrentClient(headers)
-      const withoutDoubts = !knowsDoubts(headers)
-      const page = await store.listNotifications(given({ runId, withoutApprovals, withoutDoubts, ...query }))
+    async handle({ query: { run_id: runId, ...query } }, { store }) {
+      const page = await store.listNotifications(given({ runId, ...query }))
       return { status: 200, body: pageView(page, notificationView) }
     },
   }),
@@ -73,16 +69,11 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     reads: 'shared',
     summary: 'Lists the targets that documents can use, without their addresses and secrets.',
     access: 'viewer',
-    headers: revisionHeader,
     answers: { 200: { description: 'All targets', schema: notificationTargetListSchema } },
     examples: {
       NotificationTargetList: { items: [{ name: 'on-call', kind: 'webhook', on: ['failure', 'deadline'] }] },
     },
-    handle({ headers }, { notifier }) {
-      const isKnown = (event: string): boolean => event !== 'doubt' || knowsDoubts(headers)
-      const items = notifier.targets.map((target) => ({ ...target, on: target.on.filter(isKnown) }))
-      return { status: 200, body: { items } }
-    },
+    handle: (_request, { notifier }) => ({ status: 200, body: { items: [...notifier.targets] } }),
   }),
   defineRoute('POST /api/v1/notification-targets/{name}/test', {
     operationId: 'testNotificationTarget',

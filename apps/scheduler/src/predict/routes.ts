@@ -8,7 +8,6 @@ import {
 } from '@celeriac/contracts'
 import { leadingAlias } from '@celeriac/core'
 import { predictBody, openBody } from '@celeriac/serving'
-import { warningFor } from '../http/api-revision.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams } from '../http/path-params.ts'
 import {
@@ -96,7 +95,7 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
           model: { name: model.name, version: model.version, alias: leadingAlias(model.aliases) },
           route,
           predictions: answer.predictions,
-          ...(answer.warnings && { warnings: answer.warnings.map((each) => warningFor(headers, each)) }),
+          ...(answer.warnings && { warnings: [...answer.warnings] }),
         }),
       }
     },

@@ -17,7 +17,6 @@ import {
 } from '@celeriac/workflows'
 import { z } from 'zod'
 import { known } from '../accounts/routes/auth.ts'
-import { attentionFor, revisionHeader } from '../http/api-revision.ts'
 import { nameOf } from '../http/caller.ts'
 import { defineRoute, ok, type Route } from '../http/route.ts'
 
@@ -39,7 +38,6 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
       return [kind, name]
     },
     query: attentionQuerySchema,
-    headers: revisionHeader,
     answers: { 200: { description: 'The causes', schema: attentionSchema } },
     examples: {
       Attention: {
@@ -49,9 +47,9 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
         at: '2026-01-05T10:00:00.000Z',
       },
     },
-    handle: async ({ query, headers }, deps) => ({
+    handle: async ({ query }, deps) => ({
       status: 200,
-      body: attentionFor(headers, await readAttention(query.days, deps, query.acknowledged)),
+      body: await readAttention(query.days, deps, query.acknowledged),
     }),
   }),
   defineRoute('PUT /api/v1/attention/{id}/acknowledgement', {

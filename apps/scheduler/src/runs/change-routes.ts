@@ -11,7 +11,6 @@ import {
   type Admission,
 } from '@celeriac/workflows'
 import { defineRoute, type Route } from '../http/route.ts'
-import { revisionHeader, runFor } from '../http/api-revision.ts'
 import { findOperatorTask, requireRunId } from './operator-task.ts'
 import { nameOf } from '../http/caller.ts'
 import { operatorParams, runParams } from '../http/path-params.ts'
@@ -37,16 +36,15 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     ownership: 'run',
     audit: { ...runCancelled, target: ({ id }) => id },
     params: runParams,
-    headers: revisionHeader,
     answers: { 202: accepted },
     errors: ['NOT_FOUND_RUN', 'CONFLICT_RUN_FINISHED', 'BROKER_UNAVAILABLE'],
     examples: {
       ItemCounts: { total: 40, counts: { succeeded: 12, running: 8, pending: 20 }, max_active: 8 },
     },
-    async handle({ params, headers }, deps) {
+    async handle({ params }, deps) {
       requireRunId(params.id)
       await requestCancel(params.id, deps, { mayForce: true })
-      return changed(params.id, runFor(headers, await readRun(params.id, deps)))
+      return changed(params.id, await readRun(params.id, deps))
     },
   }),
   defineRoute('POST /api/v1/runs/{id}/rerun', {
@@ -57,7 +55,6 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     ownership: 'rerun',
     audit: { action: 'run.rerun', text: 'a run was run again', target: ({ id }) => id },
     params: runParams,
-    headers: revisionHeader,
     body: jsonBody(rerunBodySchema, { optional: true }),
     answers: { 202: accepted },
     errors: [
@@ -70,7 +67,7 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     ],
     takesWork: true,
     examples: { RerunBody: { from: 'failed', only: false } },
-    async handle({ params, body, headers, caller }, deps) {
+    async handle({ params, body, caller }, deps) {
       requireRunId(params.id)
       await refuseImportRerun(params.id, caller, deps)
       const warnings = await requestRerun({ runId: params.id, from: body.from, only: body.only }, deps)
@@ -84,7 +81,7 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
           `data set ${id} (${name}) has been replaced, but the rerun reads the older version; to read the current one, ${advice}`,
         )
       return changed(params.id, {
-        ...runFor(headers, run),
+        ...run,
         ...(warnings.length > 0 && { rerun_warnings: warnings }),
       })
     },
@@ -102,17 +99,16 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
       target: ({ id, operator }) => `${String(id)}/${String(operator)}`,
     },
     params: operatorParams,
-    headers: revisionHeader,
     body: jsonBody(skipBodySchema, { optional: true }),
     answers: { 202: accepted },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_OPERATOR_STATE', 'CONFLICT_DAG_ARCHIVED'],
     takesWork: true,
     examples: { SkipBody: { attempt: 1 } },
-    async handle({ params, body: { attempt }, headers, caller }, deps) {
+    async handle({ params, body: { attempt }, caller }, deps) {
       const found = await findOperatorTask(params, deps)
       await refuseImportRerun(params.id, caller, deps)
       await requestSkip({ ...found, runId: params.id, attempt, by: nameOf(caller) }, deps)
-      return changed(params.id, runFor(headers, await readRun(params.id, deps)))
+      return changed(params.id, await readRun(params.id, deps))
     },
   }),
 ]

@@ -6,7 +6,6 @@ import { z } from 'zod'
 import { eventStreamAnswer } from '../http/event-stream.ts'
 import { quotedFor } from '../dags/viewer-secrets.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { eventsFor, revisionHeader } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { runParams } from '../http/path-params.ts'
 
@@ -35,7 +34,6 @@ export const runEventRoutes: readonly Route<RunEventDeps>[] = [
     access: 'viewer',
     params: runParams,
     headers: {
-      ...revisionHeader,
       'Last-Event-ID': {
         description: 'Id of the last event received for this run. Any other value is ignored.',
         schema: z.string(),
@@ -65,7 +63,7 @@ export const runEventRoutes: readonly Route<RunEventDeps>[] = [
         { inbox, record, view: quotedFor(caller, runView(record, attempts)), lastEventId },
         { findRun: (id) => store.findRunOutline(id), clock, logger },
       )
-      return eventStreamAnswer(eventsFor(headers, events))
+      return eventStreamAnswer(events)
     },
   }),
 ]

@@ -17,7 +17,6 @@ import {
 import { isoOf } from '@celeriac/runtime'
 import { runNotFound } from '@celeriac/workflows'
 import { defineRoute, type Route } from '../http/route.ts'
-import { operatorFor, revisionHeader } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { operatorParams, runParams } from '../http/path-params.ts'
 
@@ -29,11 +28,10 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
     description: "Based on stored state and on this scheduler's view of the workers.",
     access: 'viewer',
     params: runParams,
-    headers: revisionHeader,
     query: explainRunQuerySchema,
     answers: { 200: { description: 'The explanation', schema: runExplanationSchema } },
     errors: ['NOT_FOUND_RUN'],
-    async handle({ params, query, headers }, deps) {
+    async handle({ params, query }, deps) {
       const facts = await factsOf(params.id, deps)
       const { state, summary, reasons, next } = explainRun(facts)
       const ordinals = ordinalsOfInterest(facts)
@@ -47,9 +45,7 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
           summary,
           reasons: reasons.map(reasonView),
           next,
-          operators: shown.map((ordinal) =>
-            operatorFor(headers, taskExplanationView(explainTask(facts, ordinal))),
-          ),
+          operators: shown.map((ordinal) => taskExplanationView(explainTask(facts, ordinal))),
           left_out: ordinals.length - shown.length,
         },
       }
@@ -62,10 +58,9 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
     description: "Based on stored state and on this scheduler's view of the workers.",
     access: 'viewer',
     params: operatorParams,
-    headers: revisionHeader,
     answers: { 200: { description: 'The explanation', schema: operatorExplanationSchema } },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR'],
-    async handle({ params, headers }, deps) {
+    async handle({ params }, deps) {
       const facts = await factsOf(params.id, deps, params.operator)
       const operator = facts.run.plan.operators.find(({ id }) => id === params.operator)
       if (operator === undefined)
@@ -75,7 +70,7 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
       const body: OperatorExplanationView = {
         run_id: params.id,
         as_of: isoOf(facts.now),
-        ...operatorFor(headers, taskExplanationView(explainTask(facts, operator.ordinal))),
+        ...taskExplanationView(explainTask(facts, operator.ordinal)),
       }
       return { status: 200, body }
     },

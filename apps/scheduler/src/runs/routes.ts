@@ -42,7 +42,6 @@ import { openCodeGate, type CodeGateDeps } from '../dags/code-gate.ts'
 import { documentBody } from '../dags/document-body.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
-import { countsFor, revisionHeader, runFor } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { dagParams, runParams } from '../http/path-params.ts'
 import { withExactParameters } from '../http/exact-parameters.ts'
@@ -135,7 +134,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       ...viewErrors,
     ],
     takesWork: true,
-    async handle({ params, body, headers, caller }, deps) {
+    async handle({ params, body, caller, headers }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       const { version, pool, priority } = body
       await requirePool(pool, deps.store)
@@ -164,13 +163,10 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     access: 'viewer',
     showsOwner: ({ dag_name: name }) => ['dag', name],
     query: runsQuerySchema,
-    headers: revisionHeader,
     answers: { 200: { description: 'A page of runs', schema: runPageSchema } },
     errors: ['NOT_FOUND_DAG'],
-    async handle({ query, headers }, deps) {
-      const page = await listRuns(query, deps)
-      for (const run of page.items) run.operator_counts &&= countsFor(headers, run.operator_counts)
-      return { status: 200, body: page }
+    async handle({ query }, deps) {
+      return { status: 200, body: await listRuns(query, deps) }
     },
   }),
   defineRoute('GET /api/v1/runs/{id}', {
@@ -180,11 +176,10 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     access: 'viewer',
     showsOwner: ({ dag_name: name }) => ['dag', name],
     params: runParams,
-    headers: revisionHeader,
     answers: { 200: { description: 'The run', schema: runSchema } },
     errors: ['NOT_FOUND_RUN'],
-    async handle({ params, headers }, deps) {
-      return { status: 200, body: runFor(headers, await readRun(params.id, deps)) }
+    async handle({ params }, deps) {
+      return { status: 200, body: await readRun(params.id, deps) }
     },
   }),
 ]

@@ -1,7 +1,5 @@
-import { firingPageSchema, firingSchema, pageQuerySchema, type FiringView } from '@celeriac/contracts'
-import type { FiringRecord } from '@celeriac/core'
+import { firingPageSchema, firingSchema, pageQuerySchema } from '@celeriac/contracts'
 import { firingView, findSchedule, type SubmissionDeps, triggerSchedule } from '@celeriac/workflows'
-import { isCurrentClient, revisionHeader } from '../http/api-revision.ts'
 import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
@@ -40,18 +38,12 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
     access: 'viewer',
     params: scheduleParams,
     query: pageQuerySchema,
-    headers: revisionHeader,
     answers: { 200: { description: 'A page of firings', schema: firingPageSchema } },
     errors: ['NOT_FOUND_SCHEDULE'],
-    async handle({ params, query, headers }, { store }) {
+    async handle({ params, query }, { store }) {
       const { id: scheduleId } = await findSchedule(params.name, store)
       const page = await store.listFirings({ ...given(query), scheduleId })
-      const shown = (firing: FiringRecord): FiringView => ({
-        ...firingView(firing),
-        // Released clients reject the whole page over a cause that they do not know.
-        ...(firing.cause === 'event' && !isCurrentClient(headers) && { cause: 'due' }),
-      })
-      return { status: 200, body: pageView(page, shown) }
+      return { status: 200, body: pageView(page, firingView) }
     },
   }),
 ]

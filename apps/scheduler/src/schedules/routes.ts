@@ -26,8 +26,6 @@ import {
   replaceSchedule,
   type ScheduleDeps,
 } from '@celeriac/workflows'
-import type { IncomingHttpHeaders } from 'node:http'
-import { scheduleFor } from '../http/api-revision.ts'
 import type { Caller } from '../http/caller.ts'
 import { given } from '../http/page-view.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
@@ -47,11 +45,10 @@ export interface ScheduleRouteDeps extends ScheduleDeps {
 
 interface Reader {
   readonly caller: Caller | null
-  readonly headers?: IncomingHttpHeaders
 }
 
-const present = async (view: ScheduleView, reader: Reader, deps: ScheduleRouteDeps): Promise<ScheduleView> =>
-  scheduleFor(reader.headers ?? {}, await hideArguments(view, reader.caller, deps.declaredTasks))
+const present = (view: ScheduleView, reader: Reader, deps: ScheduleRouteDeps): Promise<ScheduleView> =>
+  hideArguments(view, reader.caller, deps.declaredTasks)
 
 async function shown(
   schedule: ScheduleRecord,
@@ -80,13 +77,11 @@ export const scheduleRoutes: readonly Route<ScheduleRouteDeps>[] = [
     showsOwner: ({ name }) => ['schedule', name],
     query: teamPageQuerySchema,
     answers: { 200: { description: 'A page of schedules', schema: schedulePageSchema } },
-    async handle({ query, headers, caller }, deps) {
+    async handle({ query, caller }, deps) {
       const { store, declaredTasks, hiddenQueues } = deps
       const page = await store.listSchedules(given(query))
       const viewOf = await loadScheduleViews(page.items, store)
-      const items = await Promise.all(
-        page.items.map((each) => present(viewOf(each), { caller, headers }, deps)),
-      )
+      const items = await Promise.all(page.items.map((each) => present(viewOf(each), { caller }, deps)))
       const declared = query.cursor === undefined ? await declaredTasks.listSchedules(hiddenQueues) : []
       return {
         status: 200,

@@ -186,13 +186,8 @@ test('Parquet is recognised by its first bytes, its schema read, and refused whe
   ])
 })
 
-test('a client that rejects unknown doubts gets similar_values under a code that it knows', async () => {
-  const { id, reading } = (await upload('', 'outcome,n\nstayed,1\nStayed,2\n')).body
-  const doubt = { code: 'padded_text', message: expect.stringContaining('only by case') }
+test('values that differ only by case are reported as similar_values', async () => {
+  const { reading } = (await upload('', 'outcome,n\nstayed,1\nStayed,2\n')).body
+  const doubt = { code: 'similar_values', message: expect.stringContaining('only by case') }
   expect(reading.doubts).toMatchObject([doubt])
-  for (const [revision, code] of Object.entries({ 3: 'padded_text', 4: 'similar_values' })) {
-    const headers = { 'x-celeriac-api': revision }
-    const { body } = await api.call('GET', `/api/v1/datasets/${id}`, { headers })
-    expect(body.reading.doubts).toMatchObject([{ ...doubt, code }])
-  }
 })

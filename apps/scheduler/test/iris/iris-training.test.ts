@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { distinctRows, irisCsv, irisIdOf } from '../../src/iris/iris-rows.ts'
 import { irisTrainState } from '../../src/iris/iris-training-view.ts'
 import { irisDocument } from '../../src/iris/iris-training.ts'
-import type { IrisRow } from '../../src/iris/iris-table.ts'
+import type { IrisRow } from '@celeriac/core'
 
 const row = (id: number, sepalLen: number, category = ''): IrisRow => ({
   id,

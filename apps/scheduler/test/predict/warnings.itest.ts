@@ -82,16 +82,14 @@ const post = (path: string, body: unknown, padding = 0) =>
     body: (typeof body === 'string' ? body : JSON.stringify(body)) + '\n'.repeat(padding),
   })
 
-test.each([
-  ['4', 'unknown_category'],
-  ['5', 'out_of_range'],
-])('a client of revision %s gets a far number as %s', async (revision, code) => {
+test('a far number is reported as out_of_range', async () => {
   const { body } = await api.call('POST', ours, {
     type: 'application/json',
     body: JSON.stringify({ rows: [{ [tier.name]: 'Plus', age: 900 }] }),
-    headers: { 'x-celeriac-api': revision },
   })
-  expect(body).toMatchObject({ warnings: [{ code, message: expect.stringContaining('range of 1 to 80') }] })
+  expect(body).toMatchObject({
+    warnings: [{ code: 'out_of_range', message: expect.stringContaining('range of 1 to 80') }],
+  })
 })
 
 describe.each(

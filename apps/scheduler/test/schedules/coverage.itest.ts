@@ -151,16 +151,6 @@ describe('dropped due times', () => {
     expect((await time.call('GET', `schedules/${dag}`)).body.missing.count).toBe(1)
     expect(await time.attention(dag)).toBeUndefined()
   })
-
-  test('make a client of release 0.3 report an unknown source, instead of a kind that it rejects', async () => {
-    const dag = await time.begin({ ...nightly, catch_up: 'since_success', overlap: 'skip' })
-    await time.visit('02T02:00', '03T02:00')
-    const released = { 'x-celeriac-api': '2' }
-    const { items, unknown } = (await time.call('GET', 'attention', undefined, released)).body
-    expect(JSON.stringify(items)).not.toContain('missing_intervals')
-    expect(unknown).toContainEqual({ source: 'schedules', message: expect.stringContaining(dag) })
-    expect((await time.call('GET', 'schedules', undefined, released)).body.items[0].catch_up).toBe('last')
-  })
 })
 
 describe('catch_up: since_success', () => {

@@ -74,8 +74,7 @@ test("an operator's verdict is listed and notified for a scheduled run, until a 
   expect(await notified(id)).toMatchObject([
     { event: 'doubt', run: { operators: [{ id: 'joined', ...unmatched }] } },
   ])
-  // A client that names no revision may not know the event.
-  expect((await site.call('GET', 'notifications')).items).toEqual([])
+  expect((await site.call('GET', 'notifications')).items).toMatchObject([{ event: 'doubt' }])
   expect((await site.call('GET', 'schedules/joined/firings')).items).toMatchObject([
     { run_state: 'succeeded', is_doubtful: true },
   ])

@@ -9,7 +9,7 @@ export const notificationSchema = named(
     id: z.string().describe('The same in every attempt: the `webhook-id`, or the id of the task.'),
     run_id: z.string(),
     dag: z.string(),
-    event: z.enum(notifiedEvents).describe('`approval` is listed only with the header `x-celeriac-api: 2`.'),
+    event: z.enum(notifiedEvents),
     target: z.string(),
     state: z
       .enum(notificationStates)

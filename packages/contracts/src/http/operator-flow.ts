@@ -5,17 +5,10 @@ import { instantSchema, jsonObjectSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 import { formField } from '../value-form.ts'
 
-/**
- * A client sends this header with the value 2 if it knows the operator state `waiting` and the notification event
- * `approval`. Earlier clients reject a whole answer over one unknown value, so they are not sent these.
- */
-export const apiRevisionHeader = 'x-celeriac-api'
 /** A client sends 1 with a run if it asks about `needs_consent`. Older servers would refuse a field, but ignore a header. */
 export const askFirstHeader = 'x-celeriac-ask-first'
 
-export const operatorStateSchema = z
-  .enum(operatorTaskStates)
-  .describe('`waiting` is reported as `running` unless the request has the header `x-celeriac-api: 2`.')
+export const operatorStateSchema = z.enum(operatorTaskStates)
 
 export const operatorKindSchema = z
   .enum(['algorithm', 'task', 'time', 'poll', 'approval', 'run'])

@@ -304,9 +304,7 @@ export const firingSchema = named(
       .describe(
         'For the cause `due`. A skipped firing may stand for several due times, and spans their intervals.',
       ),
-    cause: z
-      .enum(firingCauses)
-      .describe('`event` is reported as `due` unless the request has the header `x-celeriac-api: 2`.'),
+    cause: z.enum(firingCauses),
     causes: z
       .array(scheduleEventSchema)
       .optional()

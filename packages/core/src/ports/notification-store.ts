@@ -19,8 +19,6 @@ export interface NotificationQuery extends HiddenTeams {
   readonly cursor?: string
   readonly state?: NotificationState
   readonly runId?: string
-  readonly withoutApprovals?: boolean
-  readonly withoutDoubts?: boolean
 }
 
 /**

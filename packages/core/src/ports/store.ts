@@ -15,7 +15,7 @@ import type { DagAuthorship, DagCatalog, DagHead, DagLabels, DagVersionRecord } 
 import type { ExperimentStore } from './experiment-store.ts'
 import type { PoolStore } from './pool-store.ts'
 import type { QueueUseStore } from './queue-use-store.ts'
-import type { IrisStore } from '../deprecated.ts'
+import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
 import type { NotificationStore } from './notification-store.ts'
 import type { Page } from './page.ts'

@@ -1,12 +1,11 @@
-"""Keeps the imports of earlier releases working, in users' code and in pickles."""
+"""Resolves the former names of modules, which stored pickles and the stored code of DAGs still use."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
-from functools import cache
 from importlib import import_module
-from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from importlib.machinery import ModuleSpec, SourceFileLoader
 from importlib.util import find_spec
 from types import ModuleType
 
@@ -79,7 +78,6 @@ MODULES = {
     "kmeans_iterations": "learning.kmeans_iterations",
     "labelled_rows": "preparing.labelled_rows",
     "leakage": "context.leakage",
-    "learning.logistic_loss": "deprecated",
     "learning.parallel": "runtime.parallel",
     "learning.processors": "runtime.processors",
     "least_squares": "learning.least_squares",
@@ -126,41 +124,6 @@ MODULES = {
     "written_values": "tabular.written_values",
 }
 
-# For a module that was split, by its current name: the other parts, and the names that went there.
-NAMES = {
-    "algorithms.algo_dc_read_table": {"spark.catalog": ["require_complete"]},
-    "algorithms.algo_local_join": {"preparing.join_matches": ["JOINS"]},
-    "algorithms.algo_local_model_deploy": {"drift.spaced_rows": ["require_raw_columns"]},
-    "algorithms.algo_local_model_predict": {
-        "serving.table_scoring": ["CLUSTER_COLUMN", "POINTS_COLUMN", "add_probabilities", "no_rows"]
-    },
-    "table_output": {"artifacts.table_file": ["LARGE_ROWS"]},
-    "artifacts.materialize": {"artifacts.tables": ["ensure_file", "materialize", "materialize_staged"]},
-    "artifacts.partial_reads": {"preparing.labelled_rows": ["evaluated_columns"]},
-    "context": {
-        "context.attempt": ["MOST_WARNINGS", "PROGRESS_INTERVAL_S", "WARNING_LIMIT"],
-        "steps.step_context": ["SKIP_REASON_LIMIT"],
-    },
-    "data.databases.statement": {"data.databases.sql_text": ["REFERENCE", "SHOWN_LINE_LIMIT"]},
-    "data.files.column_types": {"deprecated": ["EXAMPLE_LENGTH", "TextSurvey"]},
-    "data.files.readers": {"data.files.csv_reader": ["CsvReader"]},
-    "dataframes.frames": {"steps.reports": ["to_report"]},
-    "imported.predictor": {
-        "imported.input_columns": ["column_of", "numbered", "type_of"],
-        "imported.reasons": ["reason_of"],
-    },
-    "imported.pyfunc.model": {"imported.formats": ["read_pyfunc"]},
-    "preview.certainty": {"deprecated": ["BY_VALUE", "BY_VALUE_FEATURES", "DRAWING", "MIXING"]},
-    "runner.operator_task": {"execution.attempt": ["RESULT_LIMIT_BYTES"]},
-    "runtime.descendants": {"runtime.system": ["adopt_orphans"]},
-    "runtime.limits": {"runtime.system": ["die_with_parent"], "runtime.heap": ["release_free_memory"]},
-    "sdk.errors": {"sdk.runs": ["RunFailed"]},
-    "serving": {"serving.loaded_deployments": ["LoadedDeployments", "WARM_UP_SIZES"]},
-    "serving.check.steps": {"deprecated": ["ROW_SELECTORS"]},
-    "serving.deployments": {"artifacts.model_signature": ["output_signature", "signature", "signature_type"]},
-    "spark.tables": {"spark.parquet": ["FEW_PARTS"]},
-}
-
 
 def install_finder() -> None:
     """It comes first, because a folder that an upgrade has left empty would import as a namespace package."""
@@ -176,29 +139,14 @@ def find_current_name(name: str) -> str:
     return name
 
 
-@cache
-def _list_former_children() -> dict[str, dict[str, str]]:
-    """For each package, the modules that left it and their current names."""
-    children: dict[str, dict[str, str]] = {}
-    for released, current in MODULES.items():
-        package, _, child = (PREFIX + released).rpartition(".")
-        children.setdefault(find_current_name(package), {})[child] = PREFIX + current
-    return children
-
-
 class _Finder:
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         # A Spark executor may have replaced this package with that of another release.
         if not name.startswith(PREFIX) or getattr(sys.modules.get(__name__), "_Finder", None) is not type(self):
             return None
-        if (current := find_current_name(name)) != name:
-            found = find_spec(current)
-            return found and ModuleSpec(name, _AliasLoader(name, found.origin or ""), origin=found.origin)
-        is_split = name.removeprefix(PREFIX) in NAMES or name in _list_former_children()
-        spec = PathFinder.find_spec(name, path) if is_split else None
-        if spec is not None and isinstance(spec.loader, SourceFileLoader):
-            spec.loader = _SplitLoader(name, spec.loader.path)
-        return spec
+        current = find_current_name(name)
+        found = find_spec(current) if current != name else None
+        return found and ModuleSpec(name, _AliasLoader(name, found.origin or ""), origin=found.origin)
 
 
 class _AliasLoader(SourceFileLoader):
@@ -211,17 +159,3 @@ class _AliasLoader(SourceFileLoader):
     def exec_module(self, module: ModuleType) -> None:
         # An import returns whatever `sys.modules` then holds, so both names share one module with its classes.
         sys.modules[self.name] = import_module(find_current_name(self.name))
-
-
-class _SplitLoader(SourceFileLoader):
-    def exec_module(self, module: ModuleType) -> None:
-        vars(module)["__getattr__"] = self._find_moved_name
-        super().exec_module(module)
-
-    def _find_moved_name(self, name: str) -> object:
-        if child := _list_former_children().get(self.name, {}).get(name):
-            return import_module(child)
-        for part, names in NAMES.get(self.name.removeprefix(PREFIX), {}).items():
-            if name in names:
-                return getattr(import_module(PREFIX + part), name)
-        raise AttributeError(f"module {self.name!r} has no attribute {name!r}")

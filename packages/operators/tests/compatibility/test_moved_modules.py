@@ -15,8 +15,6 @@ from celeriac.data.files.file_set import FileSet
 from celeriac.serving.deployments import Deployment
 
 PACKAGE = Path(moved.__file__).parent
-# Each line has a module of a release up to 0.3.0 and its public names. Later releases promise only documented names.
-RELEASED = Path(__file__).parents[4] / "test/surface/python-modules.txt"
 
 
 def run_python(code, sources=PACKAGE.parent):
@@ -26,14 +24,13 @@ def run_python(code, sources=PACKAGE.parent):
     return ended.stdout.split()
 
 
-def test_every_released_module_imports_with_its_names():
-    missing = run_python(f"""
+def test_every_moved_module_imports_under_its_former_name():
+    names = run_python("""
 import importlib
-for module, *names in map(str.split, open({str(RELEASED)!r})):
-    found = importlib.import_module(module)
-    print(*(module + "." + name for name in names if not hasattr(found, name)))
+from celeriac.moved import MODULES
+print(*(importlib.import_module("celeriac." + name).__name__ for name in MODULES))
 """)
-    assert missing == []
+    assert names == [f"celeriac.{name}" for name in moved.MODULES.values()]
 
 
 def test_each_form_of_import_gives_the_one_current_module():
@@ -65,21 +62,11 @@ def test_a_folder_that_an_upgrade_left_behind_does_not_hide_the_package(tmp_path
 def test_a_misspelt_name_is_reported_as_it_was_written():
     with pytest.raises(ModuleNotFoundError, match=r"'celeriac\.files\.doubt'"):
         importlib.import_module("celeriac.files.doubt")
-    assert not hasattr(importlib.import_module("celeriac.sdk.errors"), "RunFaild")
 
 
 def test_no_source_file_takes_the_name_of_a_moved_module():
     places = [PACKAGE / name.replace(".", "/") for name in moved.MODULES]
     assert [each for each in places if each.with_suffix(".py").exists() or (each / "__init__.py").exists()] == []
-
-
-def test_a_package_still_has_the_modules_that_left_it():
-    names = run_python("""
-import celeriac.artifacts
-from celeriac.serving_check import changes
-print(celeriac.artifacts.uris.__name__, changes.__name__)
-""")
-    assert names == ["celeriac.storage.uris", "celeriac.artifacts.changes"]
 
 
 def test_threads_can_import_an_old_name_at_once():
@@ -106,18 +93,3 @@ import celeriac.reading
 print(celeriac.reading.__name__)
 """)
     assert names == ["celeriac.reading"]
-
-
-def test_the_deprecated_names_work():
-    lines = run_python("""
-import pyarrow as pa
-from celeriac.files.column_types import TextSurvey
-from celeriac.learning.logistic_loss import share_logistic_loss
-survey = TextSurvey(["NA"])
-with share_logistic_loss(1_000_000):
-    for cells in (["1", "NA"], ["2.5"], ["many"]):
-        survey.add(pa.chunked_array([cells]))
-        print(survey.column().type)
-print(survey.column().example)
-""")
-    assert lines == ["int64", "double", "string", "many"]

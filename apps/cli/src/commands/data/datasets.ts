@@ -38,7 +38,6 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .examples('celeriac datasets list')
 
   const add = defineClientCommand(datasets, 'add', { json: 'dataset' })
-    .alias('upload')
     .description('upload CSV, TSV, xlsx, JSON or Parquet, optionally compressed with gzip or zip')
     .commonOptions('--name', '--id', '--replace', '--delimiter', '--encoding', '--null-tokens', '--sheet')
     .examples('celeriac datasets add credit.csv --rename default.payment.next.month:next_month')

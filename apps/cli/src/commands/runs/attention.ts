@@ -111,6 +111,10 @@ const wordings: Record<
   ],
 }
 
+/** A newer server may report a kind that has no wording here. */
+const describeItem = (item: AttentionItem): readonly [what: string, next: string] =>
+  item.kind in wordings ? wordings[item.kind](item) : [`${item.kind}: ${item.subject}`, 'attention --json']
+
 function describeAcknowledgement({ id, acknowledgement }: AttentionItem, days: number | undefined): string[] {
   if (id === undefined) return []
   if (acknowledgement === undefined)
@@ -128,7 +132,7 @@ function describeAttention(
   { paint }: Io,
 ): string {
   const lines = items.flatMap((item) => {
-    const [what, next] = wordings[item.kind](item)
+    const [what, next] = describeItem(item)
     const times = item.due_times ? describeDueTimes(item.due_times) : describeIntervals(item.intervals ?? [])
     const reason = [item.code, item.message, times].filter(Boolean).join(': ')
     return [
@@ -187,7 +191,7 @@ export const attentionCommand: AddCommands = (program, cli) => {
       const item = await (flags.undo
         ? client.undoAcknowledgement(id)
         : client.acknowledgeItem(id, { note: flags.note || undefined, days: flags.days }))
-      const [what] = wordings[item.kind](item)
+      const [what] = describeItem(item)
       printResult(
         cli.io,
         flags,

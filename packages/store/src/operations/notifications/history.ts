@@ -1,4 +1,4 @@
-import { and, desc, eq, getTableColumns, ne, sql } from 'drizzle-orm'
+import { and, desc, eq, getTableColumns, sql } from 'drizzle-orm'
 import type { Operation } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
 import { epochMs, epochMsOrNull, fromEpochMs } from '../../schema/columns.ts'
@@ -21,7 +21,7 @@ const owningTeam = sql`coalesce(
 
 export const listNotifications: Operation<'listNotifications'> = async (
   database,
-  { state, runId, withoutApprovals, withoutDoubts, ...page },
+  { state, runId, ...page },
 ) => {
   const { after, rowLimit, toPage } = readPageRequest('notifications', ['instant', 'uuid'], page)
   const filter = and(
@@ -30,8 +30,6 @@ export const listNotifications: Operation<'listNotifications'> = async (
       : sql`(${notifications.createdAt}, ${notifications.id}) < (${fromEpochMs(after[0])}, ${after[1]}::uuid)`,
     state === undefined ? undefined : eq(notifications.state, state),
     runId === undefined ? undefined : eq(notifications.runId, runId),
-    withoutApprovals === true ? ne(notifications.event, 'approval') : undefined,
-    withoutDoubts === true ? ne(notifications.event, 'doubt') : undefined,
     isVisible(owningTeam, page),
   )
   const rows = await database.query((db) =>

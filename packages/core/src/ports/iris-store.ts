@@ -16,7 +16,7 @@ export interface IrisRow extends NewIris {
 export type IrisChange = { readonly id: number } & Partial<NewIris>
 
 /** The storage port of the Iris example. The table is small, and always read whole. */
-export interface IrisTable {
+export interface IrisStore {
   /** All rows, oldest first. */
   listIris(): Promise<readonly IrisRow[]>
   findIris(id: number): Promise<IrisRow | null>
