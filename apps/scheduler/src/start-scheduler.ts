@@ -59,6 +59,7 @@ import {
   LiveFeed,
   LivePublisher,
   RunJudge,
+  SourceReview,
 } from '@celeriac/workflows'
 import { hostname } from 'node:os'
 import { Accounts } from './accounts/accounts.ts'
@@ -305,6 +306,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
           new UnansweredOperators({ ...recording, history, engine }),
         ]),
     announcer,
+    ...(attentionStore ? [new SourceReview({ ...parts, attentionStore, documents, logger })] : []),
     markStore({ ...parts, logger }),
     sweepCopies(clock, logger),
     fleetView,

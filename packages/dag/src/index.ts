@@ -15,7 +15,13 @@ export {
 export type { PortColumn } from './document/columns/port-columns.ts'
 export { type OperatorTrails, readTrails } from './document/columns/read-trails.ts'
 export { renameInCondition } from './document/context/condition-names.ts'
-export { braces, leadingId, parseReference, renameInReferences } from './document/context/references.ts'
+export {
+  braces,
+  leadingId,
+  parseReference,
+  listReferences,
+  renameInReferences,
+} from './document/context/references.ts'
 export { sqlTokens } from './document/context/sql-tokens.ts'
 export { nearestName } from './names/nearest-name.ts'
 export { dagNameFault, operatorIdFault } from './names/name-faults.ts'
@@ -36,8 +42,8 @@ export {
   type ProblemSeverity,
   unreadableText,
 } from './document/problems/problem.ts'
-export { editionDefaults, latestEdition, readEdition } from './document/settings/editions.ts'
-export { type DagMetadata, formerSourceOf, metadataOf } from './document/settings/read-metadata.ts'
+export { listFrameless } from './document/settings/read-frames.ts'
+export { type DagMetadata, metadataOf } from './document/settings/read-metadata.ts'
 export { deadlineRule, parseDeadlineMs } from './document/settings/read-notify.ts'
 export { omitSilenced, readSilencedCodes } from './document/settings/read-silence.ts'
 export { usualSchedule } from './document/settings/usual-schedule.ts'

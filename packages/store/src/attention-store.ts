@@ -96,6 +96,26 @@ const teamObjects: Statement = {
     union all select 'model', name, team from models where team <> 'default' limit 5000`,
 }
 
+const liveVersions = 'dags d join dag_versions v on v.dag_id = d.id and v.version = d.latest_version'
+
+const unreviewedVersions: Statement = {
+  name: 'list_unreviewed_versions',
+  text: `select d.id as "dagId", v.version from ${liveVersions} where v.source_changes is null limit $1`,
+}
+
+const sourceChanges: Statement = {
+  name: 'record_source_changes',
+  text: `update dag_versions set source_changes = $3::text::jsonb where dag_id = $1 and version = $2`,
+}
+
+// Index: `dag_versions_changed`.
+const changedSources: Statement = {
+  name: 'list_changed_sources',
+  text: `
+    select d.id as "dagId", d.name, v.version, v.source_changes as changes from ${liveVersions}
+    where v.source_changes <> '[]' and d.archive is null order by d.name`,
+}
+
 /** The database belongs to a store in this process, which opens, migrates and closes it. */
 export const bindAttentionStore = (database: Database): AttentionStore =>
   bindOperations<AttentionStore>(database, {
@@ -108,5 +128,10 @@ export const bindAttentionStore = (database: Database): AttentionStore =>
     listPausedPools: (db) => db.call(pausedPools),
     listExpiringTokens: (db) => db.call(expiringTokens),
     listTeamObjects: (db) => db.call(teamObjects),
+    listUnreviewedVersions: (db, limit) => db.call(unreviewedVersions, [limit]),
+    async recordSourceChanges(db, { dagId, version, changes }) {
+      await db.call(sourceChanges, [dagId, version, JSON.stringify(changes)])
+    },
+    listChangedSources: (db) => db.call(changedSources),
     listDriftingVersions: (db) => db.call(driftingVersions),
   })

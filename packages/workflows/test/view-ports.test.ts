@@ -78,12 +78,6 @@ test('with `always`, the workers are not asked', () => {
   expect(portsOf([step('describe')], { mode: 'always', readViews: false })).toEqual([0])
 })
 
-test('a document that uses `materialize` for something else stays valid', () => {
-  const { plan, warnings } = parse([step('describe')], { materialize: 'incremental' })
-  expect(plan.operators[1]).not.toHaveProperty('materialize')
-  expect(warnings).toMatchObject([{ code: 'ignored_key', path: 'dag.operator_details.o1.materialize' }])
-})
-
 const sparkScale = { algo_name: 'algo_dc_standardize' }
 
 test('a Spark step may commit a view for the next row-wise Spark step', () => {

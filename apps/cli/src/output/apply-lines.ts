@@ -36,7 +36,6 @@ function dagLines(dag: AppliedFolder['dags'][number], io: Io): string[] {
   const { name, file, change, version, replaced } = dag
   const notes = [
     operatorLines(dag.operators ?? []),
-    dag.notice ?? [],
     documentScheduleLine(dag.schedule) ?? [],
     (dag.changed_schedules ?? []).map((each) => `schedule ${each} now runs v${version}`),
     (dag.disabled_schedules ?? []).map((each) => `schedule ${each} disabled`),

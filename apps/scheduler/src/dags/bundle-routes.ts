@@ -12,10 +12,10 @@ import { jsonBody } from '@celeriac/runtime/http'
 import { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
 import { admitCode, type CodeGateDeps } from './code-gate.ts'
-import { filesFor } from './viewer-secrets.ts'
+import { filesFor, requireScreened } from './viewer-secrets.ts'
 
 export interface BundleDeps extends CodeGateDeps {
-  readonly store: Pick<Store, 'noteLooseFile'>
+  readonly store: Pick<Store, 'noteLooseFile' | 'isUnscreenedBundle'>
 }
 
 /** Each file takes a comma, and a bracket if it is sent as base64. The schema counts exactly. */
@@ -77,7 +77,8 @@ export const bundleRoutes: readonly Route<BundleDeps>[] = [
     answers: { 200: { description: 'The bundle', schema: bundleSchema } },
     errors: ['NOT_FOUND_BUNDLE'],
     examples: { Bundle: { id: exampleId, files: exampleFiles } },
-    async handle({ params: { id }, caller }, { artifacts }) {
+    async handle({ params: { id }, caller }, { artifacts, store }) {
+      await requireScreened(caller, id, store)
       const files = await readBundle(artifacts, id)
       if (files !== null) return { status: 200, body: { id, ...filesFor(caller, files) } }
       throw new AppError('NOT_FOUND_BUNDLE', 'there is no such bundle', { details: { bundle: id } })

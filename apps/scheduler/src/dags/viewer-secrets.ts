@@ -1,7 +1,14 @@
 /** Viewers do not get the secrets that an author has written into a document or its code. Editors need them to save it again. */
-import { openFile, type findDeploymentFiles } from '@celeriac/artifacts'
+import { encodeBundle, openFile, type findDeploymentFiles } from '@celeriac/artifacts'
 import type { BundleFiles, DagView } from '@celeriac/contracts'
-import { AppError, hasStoredSecrets, hideStoredSecrets, mayUse, type JsonObject } from '@celeriac/core'
+import {
+  AppError,
+  hasStoredSecrets,
+  hideStoredSecrets,
+  mayUse,
+  type JsonObject,
+  type Store,
+} from '@celeriac/core'
 import { hideDocumentSecrets } from '@celeriac/dag'
 import { hideBundleSecrets } from '@celeriac/workflows'
 import { json } from 'node:stream/consumers'
@@ -21,6 +28,19 @@ export function filesFor(
 ): { files: BundleFiles; secrets_hidden?: true } {
   const hidden = mayEdit(caller) ? null : hideBundleSecrets(files)
   return hidden === null ? { files } : { files: hidden, secrets_hidden: true }
+}
+
+/** Throws AUTH_FORBIDDEN. A search cannot find every secret in files that were never meant to be shared. */
+export async function requireScreened(
+  caller: Caller | null,
+  bundleId: string,
+  store: Pick<Store, 'isUnscreenedBundle'>,
+): Promise<void> {
+  if (mayEdit(caller) || !(await store.isUnscreenedBundle(bundleId))) return
+  throw new AppError(
+    'AUTH_FORBIDDEN',
+    'this code may have been packed with files that git ignores, so only an editor may read it',
+  )
 }
 
 /** The fields in which runs and schedules repeat values of their document. */
@@ -53,6 +73,7 @@ export const hideQuotedSecrets = <R extends Route>(routes: readonly R[]): R[] =>
 export async function requireReadableCode(
   caller: Caller | null,
   files: Awaited<ReturnType<typeof findDeploymentFiles>>,
+  store: Store,
 ): Promise<void> {
   if (mayEdit(caller)) return
   // A pickle cannot be searched for secrets.
@@ -66,5 +87,7 @@ export async function requireReadableCode(
         'AUTH_FORBIDDEN',
         "the model's Python code seems to hold a secret, so only an editor may download it",
       )
+    if (Object.keys(bundle as BundleFiles).length > 0)
+      await requireScreened(caller, encodeBundle(bundle as BundleFiles).id, store)
   }
 }

@@ -84,7 +84,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
     async handle({ params, caller }, { store, artifacts }) {
       const model = await findModelVersion(params, store)
       const files = await findDeploymentFiles(model, artifacts)
-      await requireReadableCode(caller, files)
+      await requireReadableCode(caller, files, store)
       const title = `${model.name}-${model.version}`
       return {
         status: 200,

@@ -131,9 +131,14 @@ test('a change that breaks a published caller stops an apply, and a registration
   expect((await register(renamed)).warnings[0]?.message).toMatch(/outsider.*no parameter n.*outsider\.yaml:5/)
 })
 
-test('strict keeps the schedule that a misspelled key would remove', async () => {
+test('a misspelled key does not remove the schedule', async () => {
   await apply('strict', [fileOf('nightly', yearly)])
-  const result = await expectNoChange('strict', [fileOf('nightly', "shedule: '@daily'")], { strict: true })
+  const result = await expectNoChange('strict', [fileOf('nightly', "shedule: '@daily'")])
+  expect(result).toMatchObject({ valid: false, problems: [{ severity: 'error', line: 2 }] })
+})
+
+test('strict applies nothing if there is a warning', async () => {
+  const result = await expectNoChange('strict', [fileOf('nightly', 'pool: elsewhere')], { strict: true })
   expect(result).toMatchObject({ valid: false, problems: [{ severity: 'warning', line: 2 }] })
 })
 

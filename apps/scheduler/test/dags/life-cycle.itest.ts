@@ -43,7 +43,7 @@ const firstRunOf = (schedule: string) =>
     return String(id)
   }, patience)
 
-test('labels follow the live version and filter the list, and a docstring alone makes no version', async () => {
+test('labels follow the live version and filter the list', async () => {
   await register('labelled', 'description: Loads sales.\nowner: finance\ntags: [daily, 销售]')
   await client.submitRun(fileOf('labelled', 'owner: nobody').source, { draft: true })
   expect(await client.getDag('labelled')).toMatchObject({ description: 'Loads sales.', owner: 'finance' })
@@ -51,9 +51,6 @@ test('labels follow the live version and filter the list, and a docstring alone 
   expect(await listNames({ tag: 'dai' })).toEqual([])
   await register('labelled')
   expect(await listNames({ tag: 'daily' })).toEqual([])
-  const documented = `description: "Hello." # docstring\n${fileOf('labelled').source}`
-  expect(await client.registerDag(documented)).toMatchObject({ is_new: false })
-  expect((await client.getDag('labelled')).description).toBe('Hello.')
 })
 
 test('a rename keeps open runs, covered intervals, callers and followers', async () => {

@@ -1,4 +1,3 @@
-import { invalidTarget } from '@celeriac/core'
 import { createAlgorithmCatalog, parseDagDocument } from '@celeriac/dag'
 import { expect, test } from 'vitest'
 import { signedHeaders } from '../../src/notifications/channels/webhook.ts'
@@ -65,23 +64,18 @@ test.each([
   ['hidden@example.org', 'notify'],
   ['{on_failure: "https://example.org/hidden"}', 'notify.on_failure'],
   ['{on_failure: {task: hidden}}', 'notify.on_failure'],
+  ['{on_failure: [{task: hidden}]}', 'notify.on_failure[0]'],
+  ['{on_failur: team}', 'notify.on_failur'],
   ['{deadline: 400d}', 'notify.deadline'],
-])('notify: %s tells nobody and is a warning, so the document runs', (notify, path) => {
-  const found = read(notify)
-  expect(found.warnings).toMatchObject([{ code: 'unusable_notification', path }])
-  expect(JSON.stringify(found)).not.toContain('hidden')
+])('notify: %s is refused, and the message does not repeat the value', (notify, path) => {
+  expect(() => read(notify)).toThrow(`"path":"${path}"`)
+  expect(() => read(notify)).not.toThrow('hidden')
 })
 
-test('a misspelt target is a warning with the nearest name', () => {
-  expect(read('{on_failure: pagr}').warnings).toMatchObject([{ line: 1, suggestion: 'pager' }])
+test('a misspelt target is refused with the nearest name', () => {
+  expect(() => read('{on_failure: pagr}')).toThrow('did you mean pager?')
 })
 
-test.each([
-  'hidden@example.org',
-  '{on_failure: "#alerts"}',
-  '{on_failure: [{task: hidden}]}',
-  '{on_failur: team}',
-])('with notify: %s, a failure goes to a target that cannot exist, and so shows as undelivered', (notify) => {
-  expect(read(notify).rules?.failure).toEqual([invalidTarget])
-  expect(targetsSetting().safeParse({ [invalidTarget]: { kind: 'task', task: 'a' } }).success).toBe(false)
+test('a target that is not set up here only gets a warning', () => {
+  expect(read('{on_failure: night-shift}').warnings).toMatchObject([{ code: 'unusable_notification' }])
 })

@@ -160,13 +160,37 @@ test.each(['Pacific/Kiritimati', 'Pacific/Pago_Pago'])(
   },
 )
 
-test('a misspelt pool is a warning when a document is validated, registered or run', async () => {
+test('a misspelt pool is refused when a document is validated, registered or run', async () => {
   await site.call('PATCH', 'pools/warehouse', { max_running: 2 })
   const document = documentOf('typo', { pool: 'warehouse' }, { pool: 'warehose' })
-  const warning = { code: 'unknown_pool', path: 'dag.operator_details.typo.pool', suggestion: 'warehouse' }
-  expect((await site.call('POST', 'dags/validate', document)).problems).toMatchObject([warning])
+  const problem = { code: 'invalid_value', path: 'dag.operator_details.typo.pool', suggestion: 'warehouse' }
+  expect(await site.call('POST', 'dags/validate', document)).toMatchObject({
+    valid: false,
+    problems: [problem],
+  })
   for (const path of ['dags', 'runs'])
-    expect((await site.call('POST', path, document)).warnings).toMatchObject([warning])
+    await expect(site.call('POST', path, document)).rejects.toThrow('did you mean warehouse?')
+})
+
+test('a pool that is not set up here only gets a warning', async () => {
+  const { warnings } = await register(documentOf('elsewhere', { pool: 'gpu-cluster' }))
+  expect(warnings).toMatchObject([{ code: 'unknown_pool', path: 'pool' }])
+})
+
+test('a pool or priority over nothing but tasks is refused unless the pool has a limit', async () => {
+  await site.call('PATCH', 'pools/weighted', { weight: 3 })
+  await site.call('PATCH', 'pools/limited', { max_running: 3 })
+  const isValid = async (top: object, own: object, others = {}) => {
+    const dag = { operator_details: { a: { task: 'db.load', ...own }, ...others } }
+    return (await site.call('POST', 'dags/validate', JSON.stringify({ ...top, dag }))).valid
+  }
+  for (const setting of [{ pool: 'weighted' }, { pool: 'nowhere' }, { priority: 5 }]) {
+    expect([await isValid(setting, {}), await isValid({}, setting)]).toEqual([false, false])
+    expect(await isValid(setting, {}, { pause: { wait: '1m' } })).toBe(false)
+    expect(await isValid(setting, {}, { b: { algo_name: 'pass_through' } })).toBe(true)
+  }
+  expect(await isValid({ pool: 'limited' }, { priority: 5 })).toBe(true)
+  expect(await isValid({ pool: 'weighted' }, { pool: 'limited' })).toBe(true)
 })
 
 test('a plain task waits in a paused pool, and its time limit starts when it is sent', async () => {

@@ -9,7 +9,7 @@ import { useEditor, useEditorState } from '../canvas/editor-state.ts'
 import { OperatorInputs } from '../canvas/panels/operator-inputs.tsx'
 import panel from '../canvas/panels/operator-panel.module.css'
 import { useTitles } from '../canvas/titles.ts'
-import { keepRunReferences, setParam, setSetting, type OperatorSetting } from '../document/commands/index.ts'
+import { setParam, setSetting, type OperatorSetting } from '../document/commands/index.ts'
 import type { DagDocument, Operator } from '../document/document.ts'
 import { findInputTable } from '../preview/column-changes.ts'
 import { usePreviewed } from '../preview/preview-state.ts'
@@ -20,7 +20,6 @@ import { FlowForm } from './flow-form.tsx'
 import { FormScopeContext, type FormScope } from './form-scope.ts'
 import { GuessNote } from './guess-note.tsx'
 import { ParamForm } from './param-form.tsx'
-import { showValue } from './param-kind.ts'
 import { PrepareFix } from './prepare-fix.tsx'
 import { referenceChoices, ReferenceChoicesContext } from './reference-choices.ts'
 import { TaskForm } from './task-form.tsx'
@@ -44,20 +43,12 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
   const datasets = useRead(requests.listDatasets({ limit: 200 })).data?.items ?? noDatasets
   const scope = useScope(operator, manifest, datasets)
   const { id, algoName, taskName, flow, params } = operator
-  const change = (
-    field: string,
-    value: JsonValue | undefined,
-    command: (now: DagDocument) => DagDocument,
-  ): void =>
-    editor.change(
-      // Looking through a large document at every key would slow down typing.
-      (now) => (showValue(value).includes('run.') ? keepRunReferences(now, command(now)) : command(now)),
-      `${id} ${field}`,
-    )
+  const change = (field: string, command: (now: DagDocument) => DagDocument): void =>
+    editor.change(command, `${id} ${field}`)
   const changeSetting = (setting: OperatorSetting, value: JsonValue | undefined): void =>
-    change(setting, value, (now) => setSetting(now, { ids: [id], setting, value }))
+    change(setting, (now) => setSetting(now, { ids: [id], setting, value }))
   const onChange = (name: string, value: JsonValue | undefined, field = name): void =>
-    change(field, value, (now) => setParam(now, { id, name, value }))
+    change(field, (now) => setParam(now, { id, name, value }))
   const shared = { faults, onChange }
   // Inputs come first only if one lacks its edge. They keep their place while the form is open.
   const [needsWiring] = useState(

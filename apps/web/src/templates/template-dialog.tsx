@@ -1,4 +1,3 @@
-import { latestEdition } from '@celeriac/dag'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../api/client.ts'
@@ -51,7 +50,6 @@ export function TemplateDialog({ template, onClose }: TemplateDialogProps) {
     const dag = buildTemplate(template, { dataset, label, hasEmptyLabels, features, model })
     editor.change((now) =>
       withData(now, {
-        edition: latestEdition,
         ...now.data,
         dag: { ...withoutList(objectIn(now.data['dag'])), ...dag },
       }),

@@ -1,6 +1,6 @@
 /** What a person chooses to train, and the request that it becomes. Whoever chooses nothing gets a sensible model. */
 import { findIndexColumns, type DatasetView, type TrainBody } from '@celeriac/contracts/http'
-import { canBeCompared, latestEdition, type AlgorithmManifest } from '@celeriac/dag'
+import { canBeCompared, type AlgorithmManifest } from '@celeriac/dag'
 import { paramValues, type ParamTexts } from './params.ts'
 
 export type Column = DatasetView['columns'][number]
@@ -170,7 +170,6 @@ export function trainBody(
   }
   return {
     ...describeTrainer(choice, manifest, dataset.columns),
-    edition: latestEdition,
     dataset: dataset.id,
     ...(target !== null && { target }),
     features: [...features],

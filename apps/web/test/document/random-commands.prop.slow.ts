@@ -97,7 +97,6 @@ const usersOwn = new Set([
   'cycle',
   'unreachable_operator',
   'no_operators',
-  'ignored_key',
 ])
 
 test('no command makes a document that the server calls malformed', () => {

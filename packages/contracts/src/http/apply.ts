@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { problemSchema, textSchema } from './common.ts'
 import { replacedVersionField } from './dag-life-cycle.ts'
-import { changedSchedulesField, documentScheduleField, noticeField } from './schedules.ts'
+import { changedSchedulesField, documentScheduleField } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
 export const applyBodySchema = named(
@@ -48,7 +48,6 @@ const appliedDagSchema = z.object({
   replaced: replacedVersionField,
   schedule: documentScheduleField,
   changed_schedules: changedSchedulesField,
-  notice: noticeField,
   disabled_schedules: z.array(z.string()).optional().describe('Present for an archived DAG.'),
   enabled_schedules: z.array(z.string()).optional().describe('Present for a restored DAG.'),
 })

@@ -29,6 +29,8 @@ const kinds = {
   drifted_model: 'a version of the model `subject` drifts',
   pending_approvals: '`count` runs of the DAG `subject` wait for a decision',
   expiring_token: 'the API token `subject` is in use, and expires at `expires_at`',
+  changed_source:
+    'the source of the live `version` of the DAG `subject` would mean something else if it were published again; `message` says what',
 }
 
 const itemSchema = z.object({
@@ -64,7 +66,7 @@ const itemSchema = z.object({
   queue: z.string().optional().describe('The task queue, whose team the item belongs to.'),
   token_id: z.string().optional(),
   expires_at: instantSchema.optional(),
-  version: z.number().int().optional().describe('The version of the model.'),
+  version: z.number().int().optional().describe('The version of the model or DAG.'),
   source: z.string().optional().describe('The DAG that the schedule waits for.'),
   intervals: missingIntervalsSchema.shape.intervals.optional(),
   due_times: z.array(instantSchema).optional().describe('The first 100 due times of the outdated runs.'),
@@ -84,6 +86,7 @@ const sourceSchema = z.enum([
   'models',
   'approvals',
   'tokens',
+  'dags',
 ])
 export type AttentionSource = z.output<typeof sourceSchema>
 

@@ -14,7 +14,7 @@ import { gridRunSchema } from './dag-grid.ts'
 import { authorshipFields, dagHeadFields, replacedVersionField } from './dag-life-cycle.ts'
 import { operatorKindSchema } from './operator-flow.ts'
 import { declaredParametersField, readsIntervalField } from './run-context.ts'
-import { changedSchedulesField, documentScheduleField, noticeField, scheduleSchema } from './schedules.ts'
+import { changedSchedulesField, documentScheduleField, scheduleSchema } from './schedules.ts'
 import { named } from './schema-registry.ts'
 import { ownerField, teamFilter } from './teams.ts'
 
@@ -234,7 +234,6 @@ export const registeredDagSchema = named(
     schedule: documentScheduleField,
     replaced: replacedVersionField,
     changed_schedules: changedSchedulesField,
-    notice: noticeField,
   }),
 )
 export type RegisteredDagView = z.output<typeof registeredDagSchema>

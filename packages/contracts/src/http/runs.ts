@@ -18,7 +18,7 @@ import { operatorFlowFields, operatorStateSchema } from './operator-flow.ts'
 import { givenParametersSchema, parametersQueryField, runContextField } from './run-context.ts'
 import { parentField, partialField, runFields, submitterField, timedOutField } from './run-fields.ts'
 import { selectionFields, selectionQueryFields } from './run-plans.ts'
-import { changedSchedulesField, documentScheduleField, noticeField } from './schedules.ts'
+import { changedSchedulesField, documentScheduleField } from './schedules.ts'
 import { poolChoiceFields, poolChoiceQuery } from './pools.ts'
 import { named } from './schema-registry.ts'
 import { ownerField, teamFilter } from './teams.ts'
@@ -80,7 +80,6 @@ export const submittedRunSchema = named(
     is_dry_run: z.boolean().optional().describe('Present for a dry run, which is also a draft.'),
     replaced: replacedVersionField,
     changed_schedules: changedSchedulesField,
-    notice: noticeField,
     reuse: z
       .object({ run_id: z.string(), due_at: instantSchema.nullable() })
       .optional()

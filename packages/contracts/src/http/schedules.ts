@@ -370,11 +370,6 @@ export const documentScheduleField = documentScheduleSchema
   .optional()
   .describe('What the document did to the schedule of the DAG; null: there was none and is none.')
 
-export const noticeField = z
-  .string()
-  .optional()
-  .describe('Advice on a DAG that is published for the first time.')
-
 export const changedSchedulesField = z
   .array(z.string())
   .optional()

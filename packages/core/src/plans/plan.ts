@@ -139,11 +139,21 @@ export interface PlanOperator extends PoolChoice {
 }
 
 /** A DAG version, compiled: what the engine needs and nothing else. Stored beside the document, immutable. */
+/** The `revision` of the plans that are compiled today. */
+export const planRevision = 1
+
 export interface DagPlan extends PoolChoice {
+  /**
+   * Absent in stored plans from before three rules: references are always filled in, daily sources pair by due time, and
+   * ignored files are not packed.
+   */
+  readonly revision?: number
   /** Present when its runs need a context, even if it declares no parameter. */
   readonly parameters?: readonly Parameter[]
   /** The values that the document's own schedule gives them. */
   readonly scheduleValues?: JsonObject
+  /** The data sets that start the document's schedule, if it gives any by name. Other ids make another version. */
+  readonly scheduleDatasets?: readonly number[]
   /** Present when the document says who is told of its runs. */
   readonly notify?: NotificationRules
   /** The codes of the warnings that the document accepts. */

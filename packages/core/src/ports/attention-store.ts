@@ -81,6 +81,13 @@ export interface ExpiringToken {
   readonly expiresAt: Instant
 }
 
+/** How a version would differ if its source were published again, in sentences. */
+export interface SourceChanges {
+  readonly dagId: string
+  readonly version: number
+  readonly changes: readonly string[]
+}
+
 /** Finds what needs a person, and stores what people have seen. All throw STORE_UNAVAILABLE when the database is unreachable. */
 export interface AttentionStore extends VerdictStore {
   /** Finds the unexpired acknowledgements of these occurrences. Each lists only the keys that were asked for. */
@@ -119,6 +126,11 @@ export interface AttentionStore extends VerdictStore {
   listExpiringTokens(): Promise<readonly ExpiringToken[]>
   /** Lists up to 5,000 models and task queues of other teams than the default one. */
   listTeamObjects(): Promise<readonly Ownership[]>
+  /** Lists the live versions whose source has not been compiled under today's rules. */
+  listUnreviewedVersions(limit: number): Promise<readonly Omit<SourceChanges, 'changes'>[]>
+  recordSourceChanges(found: SourceChanges): Promise<void>
+  /** Lists the live versions that have changes, by name. Archived DAGs are left out. */
+  listChangedSources(): Promise<readonly (SourceChanges & { readonly name: string })[]>
   /** Lists the drifting versions that are still in use. */
   listDriftingVersions(): Promise<
     readonly { readonly name: string; readonly version: number; readonly beganAt: Instant }[]

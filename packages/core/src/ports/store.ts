@@ -57,8 +57,6 @@ export interface NewDag extends DagAuthorship {
    * CONFLICT_DAG_SETTINGS.
    */
   readonly isMade?: boolean
-  /** The hash of an earlier spelling of this document. A version that has it counts as the same content. */
-  readonly formerContentHash?: string | undefined
   /** Stores the version only: the newest version, the schedule and the limit of the DAG stay as they are. */
   readonly isDraft?: boolean
   /** A draft with new content gets a negative version. Publishing that content later stores it again, under the next number. */
@@ -294,6 +292,14 @@ export interface Store
    * a time. `work` must use only the store that it is given: the embedded database has a single connection.
    */
   changeDags<T>(work: (store: Store) => Promise<T>, shouldCommit?: (result: T) => boolean): Promise<T>
+  /** Lists the numbered versions of the DAG that have this source and another hash. */
+  listVersionsOfSource(query: {
+    readonly name: string
+    readonly source: string
+    readonly exceptHash: string
+  }): Promise<readonly Pick<DagVersionRecord, 'plan' | 'contentHash'>[]>
+  /** Whether the bundle was packed when files that git ignores could still get into one. */
+  isUnscreenedBundle(id: string): Promise<boolean>
   findDagVersion(dag: {
     readonly idOrName: string
     readonly version?: number

@@ -17,9 +17,6 @@ export type NotificationState = (typeof notificationStates)[number]
 /** No address fits this pattern, so a document cannot pass one off as a name. */
 export const targetNamePattern = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/
 
-/** Stands for a target that a document names in a way that cannot be read. Its notifications show as undelivered. */
-export const invalidTarget = '(invalid)'
-
 /** The names of the targets that hear of each event, as a DAG version or the installation lists them. */
 export interface NotificationRules extends Readonly<
   Record<Exclude<NotificationEvent, 'doubt'>, readonly string[]>

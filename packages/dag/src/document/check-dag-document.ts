@@ -1,4 +1,4 @@
-import type { DagPlan, JsonObject } from '@celeriac/core'
+import { planRevision, type DagPlan, type JsonObject } from '@celeriac/core'
 import type { DocumentSchedule } from '../schedule/document-schedule.ts'
 import type { AlgorithmCatalog } from '../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../manifest/manifest.ts'
@@ -16,17 +16,15 @@ import { checkItemIds } from './checks/read-for-each.ts'
 import { checkWiring } from './checks/check-wiring.ts'
 import { compilePlan } from './compile-plan.ts'
 import { conditionEdges, readConditions, withGuards } from './context/guards.ts'
-import { mayHoldReference } from './context/near-misses.ts'
 import { ParameterScope } from './context/parameter-scope.ts'
-import { usesWorkflowSyntax } from './context/workflow-syntax.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
 import { adviseOnQuotes } from './problems/needless-quotes.ts'
 import type { Problem } from './problems/problem.ts'
 import { ProblemList } from './problems/problem-list.ts'
 import { cachedOperators } from './settings/read-cache.ts'
-import { withExactSignatures, withRarePositive } from './settings/editions.ts'
-import { withFrames } from './settings/read-frames.ts'
+import { pinDefaults } from './settings/pin-defaults.ts'
 import type { DagMetadata } from './settings/read-metadata.ts'
+import { listFrameless } from './settings/read-frames.ts'
 import { withPools } from './settings/read-pools.ts'
 import { readNotify } from './settings/read-notify.ts'
 import { readRunTimeout } from './settings/read-run-timeout.ts'
@@ -35,7 +33,7 @@ import { readShape } from './read-shape.ts'
 import { warnOfSecrets } from './stored-secrets.ts'
 import { readYaml } from './yaml/read-yaml.ts'
 
-/** A document as JSON: what was written, unknown keys and canvas data included. */
+/** A document as JSON: what was written, custom keys and canvas data included. */
 export type DagDocument = JsonObject
 
 export interface CheckDagOptions {
@@ -57,10 +55,8 @@ export type DagParseResult =
       /** The document's `name`; null when it has none. */
       readonly name: string | null
       readonly metadata: DagMetadata
-      /** Release 0.3 ignored `operator_defaults`, and made another plan of the same source. */
-      readonly hasOperatorDefaults?: true
-      /** Release 0.4 ignored `edition` in the same way. */
-      readonly edition?: number
+      /** The Python operators for which neither they nor the DAG choose `frames`. */
+      readonly withDefaultFrames?: readonly string[]
       /** When the DAG runs by itself; null: only when asked to. */
       readonly schedule: DocumentSchedule | null
       /** Runs of the DAG that may be active at a time; null: no limit. */
@@ -84,9 +80,9 @@ export function readDagParts(source: string, options: CheckDagOptions) {
   if (shape === null) return { parts: null, problems }
   const executors = options.executors ?? ['local', 'dc']
   const { algorithms, validatorOf, notifyTargets } = options
-  const scope = new ParameterScope(shape, root.value, usesWorkflowSyntax(shape, text), problems)
+  const scope = new ParameterScope(shape, problems)
   const context = {
-    scope: scope.hasTemplates || mayHoldReference(text) ? scope : null,
+    scope,
     algorithms,
     executors,
     limits,
@@ -124,7 +120,7 @@ function checkParts(
   const cached = cachedOperators(shape, operators, problems)
   const inputs = checkWiring(operators, edges, problems)
   const conditions = readConditions(parts, problems)
-  const valueEdges = referenceEdges(scope.late?.reads ?? [], operators, problems)
+  const valueEdges = referenceEdges(scope.late.reads, operators, problems)
   const stated = edges.edges.concat(conditionEdges(conditions), valueEdges)
   const allEdges = stated.concat(
     finallyEdges(operators, { written: edges.edges, all: stated }, limits, problems),
@@ -132,7 +128,7 @@ function checkParts(
   checkItemIds(operators, problems)
   checkLastValues(operators, shape, problems)
   checkWrittenPaths(operators, problems)
-  const timeoutMs = readRunTimeout(shape.timeouts, scope.late !== null, problems)
+  const timeoutMs = readRunTimeout(shape.timeouts, problems)
   const parameters = scope.close(shape.schedule === null ? undefined : shape.writtenSchedule)
   checkTriggerRules(operators, allEdges, problems)
   checkSkips({ shape, conditions, edges: stated, valueEdges }, problems)
@@ -146,6 +142,7 @@ function checkParts(
   )
   if (problems.hasErrors) return refused()
   const bundleUses = listBundleUses(operators.values(), problems)
+  const withDefaultFrames = shape.frames === null ? listFrameless(plan) : []
   return {
     ok: true,
     document: root.value as DagDocument,
@@ -156,21 +153,12 @@ function checkParts(
       ...(problems.silence.length > 0 && { silence: problems.silence }),
       ...(timeoutMs !== null && { timeoutMs }),
       ...(shape.hasFilesOnDemand && { hasFilesOnDemand: true }),
-      operators: withGuards(
-        withFrames(
-          withExactSignatures(
-            withRarePositive(plan.operators, shape.defaults, options.algorithms),
-            shape.defaults,
-          ),
-          shape.frames,
-        ),
-        conditions,
-      ),
+      revision: planRevision,
+      operators: withGuards(pinDefaults(plan.operators, shape.frames, options.algorithms), conditions),
     },
     name: shape.name,
     metadata: shape.metadata,
-    ...(shape.operatorDefaults !== null && { hasOperatorDefaults: true }),
-    ...(shape.edition !== null && { edition: shape.edition }),
+    ...(withDefaultFrames.length > 0 && { withDefaultFrames }),
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,
     ...(bundleUses.length > 0 && { bundleUses }),

@@ -6,6 +6,8 @@ import type { YamlMapping } from './yaml/yaml-tree.ts'
 /** The keys of one kind of mapping. */
 export interface KnownKeys {
   readonly used: readonly string[]
+  /** For an unknown key that resembles none of them. */
+  readonly advice?: string
 }
 
 /** Keys under which an operator names those that it runs after: ours, and those of Argo, Azkaban and GitLab. */
@@ -98,6 +100,11 @@ export const operatorKeys: KnownKeys = {
     'pool',
     'priority',
   ],
+}
+
+export const canvasKeys: KnownKeys = {
+  used: ['translate', 'scale', 'sticky_notes'],
+  advice: 'params holds only the canvas here, so declare the values of a run under parameters',
 }
 
 export const edgeKeys: KnownKeys = {
@@ -210,7 +217,7 @@ export function refuseUnknownKeys(
   return unknown.length === 0
 }
 
-/** Warns of keys that Celeriac does not know. Keys that begin with `x-` are the author's own. */
+/** Refuses the keys that Celeriac does not know. Keys that begin with `x-` are the author's own. */
 export function checkKeys(
   mapping: YamlMapping,
   path: DocumentPath,
@@ -220,17 +227,18 @@ export function checkKeys(
   for (const [key, { node }] of mapping.entries) {
     if (known.used.includes(key) || key.startsWith('x-')) continue
     const keyPath = [...path, key]
-    // A key with an anchor has an effect wherever it is merged, so it needs no other name.
-    const isAnchor = key.startsWith('default') && node.outer < node.start
-    const spelling = Object.hasOwn(spellings, key) && !isAnchor ? spellings[key] : undefined
+    // A key with an anchor is there to be merged elsewhere, and is no misspelling.
+    const isAnchor = path.length < 2 && !node.isAlias && node.outer < node.start
+    const spelling = Object.hasOwn(spellings, key) ? spellings[key] : undefined
     const [name = ''] = spelling?.split(':') ?? []
-    const suggestion = known.used.includes(name) ? name : problems.nearest(key, known.used)
-    const spelt = spelling !== undefined && suggestion === name
-    const hint = spelt
-      ? `it is ignored; write ${spelling}`
-      : suggestion === undefined
-        ? 'it is kept and ignored'
-        : `did you mean ${suggestion}?`
+    const nearest = known.used.includes(name) ? name : problems.nearest(key, known.used)
+    const suggestion = isAnchor ? undefined : nearest
+    const hint =
+      suggestion === undefined
+        ? (known.advice ?? `remove it, or begin its name with x- if it is your own`)
+        : suggestion === name
+          ? `write ${spelling}`
+          : `did you mean ${suggestion}?`
     const message = `${JSON.stringify(key.slice(0, 80))} is not a known key; ${hint}`
     problems.add({ code: 'unknown_key', message, path: keyPath, atKey: true, suggestion })
   }

@@ -2,7 +2,7 @@ import type { DocumentSchedule } from '../schedule/document-schedule.ts'
 import { show, typeNameOf } from '../values/show-value.ts'
 import { dagNameFault } from '../names/name-faults.ts'
 import { type DagSetting, findSetting, listSettings } from './settings/dag-setting.ts'
-import { checkKeys, dagKeys, documentKeys } from './document-keys.ts'
+import { canvasKeys, checkKeys, dagKeys, documentKeys } from './document-keys.ts'
 import type { DocumentPath } from './problems/document-path.ts'
 import type { DagLimits } from './limits.ts'
 import type { ProblemList } from './problems/problem-list.ts'
@@ -11,17 +11,14 @@ import { listDescribedOperators, readOperatorList } from './read-operator-list.t
 import { type DagMetadata, metadataOf } from './settings/read-metadata.ts'
 import { type OperatorDefaults, readOperatorDefaults } from './settings/read-operator-defaults.ts'
 import { readPools, type PoolChoices } from './settings/read-pools.ts'
-import { readSchedule } from './settings/read-schedule.ts'
+import { readSchedule, readTimeZone } from './settings/read-schedule.ts'
 import { readTableFiles } from './settings/read-table-files.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 import { type Frames, readFrames } from './settings/read-frames.ts'
-import { type EditionDefaults, editionDefaults, readEdition } from './settings/editions.ts'
 import { checkCallers } from './settings/check-callers.ts'
 
 /** The parts of a document, each with a sound outer type. */
 export interface DagShape {
-  readonly edition: number | null
-  readonly defaults: EditionDefaults
   readonly name: string | null
   readonly metadata: DagMetadata
   readonly operatorDefaults: OperatorDefaults | null
@@ -76,22 +73,19 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
     ? readOperatorList(dag, limits, problems)
     : details && listDescribedOperators(details, limits, problems)
   const setting = (key: string) => findSetting(key, document, dag, problems)
+  checkEdition(setting('edition'), problems)
   const writtenSchedule = setting('schedule')
   const parameters = document.entries.get('parameters')?.node
-  const edition = readEdition(setting('edition'), problems)
-  const defaults = editionDefaults(edition)
   return {
-    edition,
-    defaults,
     name: readName(setting('name'), problems),
     metadata: metadataOf(document.value, problems),
-    operatorDefaults: readOperatorDefaults(listSettings('operator_defaults', document, dag), problems),
+    operatorDefaults: readOperatorDefaults(setting('operator_defaults'), problems),
     parameters: parameters?.value == null ? undefined : { node: parameters, path: ['parameters'] },
     writtenSchedule,
     timeouts: listSettings('timeout', document, dag),
-    timezone: ['timezone', 'tz'].flatMap((key) => listSettings(key, document))[0],
+    timezone: readTimeZone(document, problems),
     schedule: readSchedule(writtenSchedule, document, problems),
-    frames: readFrames(setting('frames'), problems) ?? defaults.frames,
+    frames: readFrames(setting('frames'), problems),
     hasFilesOnDemand: readTableFiles(setting('table_files'), problems),
     maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),
@@ -157,10 +151,16 @@ function readName(setting: DagSetting | undefined, problems: ProblemList): strin
   return value
 }
 
+function checkEdition(setting: DagSetting | undefined, problems: ProblemList): void {
+  if (setting === undefined || setting.node.value === 2027) return
+  problems.add({ code: 'invalid_value', message: 'edition has no effect; remove it', path: setting.path })
+}
+
 /** `params` at the top or below `dag` is the canvas: {translate, scale}. It is kept as it is. */
 function checkCanvas(mapping: YamlMapping, path: DocumentPath, problems: ProblemList): void {
   const node = mapping.entries.get('params')?.node
-  if (node === undefined || node.kind === 'mapping' || node.value === null) return
+  if (node === undefined || node.value === null) return
+  if (node.kind === 'mapping') return checkKeys(node, [...path, 'params'], canvasKeys, problems)
   const message = 'the canvas (params: {translate, scale}) should be a mapping; it is kept as it is'
   problems.add({ code: 'malformed_canvas', message, path: [...path, 'params'] })
 }

@@ -1,4 +1,4 @@
-/** Secrets that are written into a document. Released documents may hold them, so they are only warnings. */
+/** Secrets that are written into a document. They are only warnings, because the search can be wrong. */
 import { hideStoredSecrets, notASecret } from '@celeriac/core'
 import type { ProblemList } from './problems/problem-list.ts'
 import { offsetOf, type YamlNode } from './yaml/yaml-tree.ts'

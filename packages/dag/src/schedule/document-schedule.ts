@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { JsonValue } from '@celeriac/core'
 import { yaml11Value } from '../values/yaml11-values.ts'
 import { eventWhenSchema, scheduleWhenSchema, type ScheduleWhen } from './schedule-spec.ts'
-import { findAfterConflict, scheduleSettingsWithDefaults } from './schedule-settings.ts'
+import { findAfterConflict, scheduleDefaults, scheduleSettingsWithDefaults } from './schedule-settings.ts'
 
 /** `schedule` of a DAG document beside its times: `{cron, timezone}`, `{every}` or `{solar}` stand among them. */
 // Not `enabled`: a document that pauses its own schedule could never be told from somebody who did.
@@ -20,6 +20,17 @@ export interface DocumentSchedule {
 }
 
 const settingNames: ReadonlySet<string> = new Set(Object.keys(documentFields))
+
+/** A setting that would have no effect, as its name and a message. */
+function findIdleSetting(
+  settings: ScheduleSettingsInput,
+): readonly [setting: string, message: string] | null {
+  if (settings.overlap_limit_s !== scheduleDefaults.overlap_limit_s)
+    return ['overlap_limit_s', 'overlap_limit_s is only for the schedule of a task; give the DAG a timeout']
+  if (settings.catch_up_limit !== scheduleDefaults.catch_up_limit && settings.catch_up !== 'all')
+    return ['catch_up_limit', 'catch_up_limit needs catch_up: all']
+  return null
+}
 
 /**
  * `schedule` of a DAG document: a cron expression, or a mapping of its times and settings. Problems come as
@@ -46,7 +57,9 @@ export function readDocumentSchedule(
   if (typeof startsPaused !== 'boolean')
     return { problems: [[['start_paused'], 'start_paused must be true or false']] }
   // Its `parameters` are read together with those of the document.
-  const entries = Object.entries(given).filter(([key]) => key !== 'parameters' && key !== 'start_paused')
+  const entries = Object.entries(given).filter(
+    ([key]) => key !== 'parameters' && key !== 'start_paused' && !key.startsWith('x-'),
+  )
   const pick = (isSetting: boolean): object =>
     Object.fromEntries(entries.filter(([key]) => settingNames.has(key) === isSetting))
   // Without the union, a problem keeps the place of its source.
@@ -54,7 +67,7 @@ export function readDocumentSchedule(
   const spec = (isEvents ? eventWhenSchema : scheduleWhenSchema).safeParse(pick(false))
   const settings = settingsSchema.safeParse(pick(true))
   if (spec.success && settings.success) {
-    const conflict = findAfterConflict(spec.data, settings.data)
+    const conflict = findAfterConflict(spec.data, settings.data) ?? findIdleSetting(settings.data)
     return conflict === null
       ? { spec: spec.data, settings: settings.data, ...(startsPaused && { startsPaused }) }
       : { problems: [[[conflict[0]], conflict[1]]] }

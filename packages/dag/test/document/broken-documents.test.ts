@@ -51,7 +51,6 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'too_many_edges',
   'unusable_notification',
   'too_many_problems',
-  'ignored_key',
   'fixed_time_zone',
   'malformed_canvas',
   'plain_braces',

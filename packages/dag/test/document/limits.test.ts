@@ -78,7 +78,7 @@ test('parameters that would not fit into a message are refused', () => {
 })
 
 test('only so many problems are listed, errors before warnings, and one line sums up the rest', () => {
-  const source = `odd: 1\n${small.replaceAll('pass_through', 'passthrough')}strange: 2\n`
+  const source = `params: 1\n${small.replaceAll('pass_through', 'passthrough')}  params: 2\n`
   const result = parse(source, { limits: { problems: 2 } })
   expect(result).toMatchObject({
     ok: false,

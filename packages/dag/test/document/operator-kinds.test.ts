@@ -105,9 +105,9 @@ describe('a wait', () => {
   )
 
   it('warns of a target that the installation lacks', () => {
-    const source = documentWith({ a: { wait: { approval: { notify: ['rsik'] } } } })
+    const source = documentWith({ a: { wait: { approval: { notify: ['finance'] } } } })
     expect(parsed(source, { notifyTargets: ['risk'] }).warnings).toMatchObject([
-      { code: 'unusable_notification', suggestion: 'risk' },
+      { code: 'unusable_notification' },
     ])
   })
 
@@ -188,14 +188,9 @@ describe('finally', () => {
   })
 })
 
-it('ignores a key such as command beside an algorithm, in a document that release 0.2 accepts', () => {
-  const { plan, warnings } = parsed(`
-dag:
-  operator_details:
-    a: { algo_name: read_file, params: { path: '/data/\${{ item }}.csv' }, command: python read.py }
-`)
-  expect(warnings.find(({ code }) => code === 'ignored_key')?.message).toContain('command is ignored')
-  expect([planFormatOf(plan), plan.operators[0]?.templates]).toEqual([1, undefined])
+it('refuses a key such as command beside an algorithm', () => {
+  const read = { algo_name: 'read_file', params: { dataset: 1 }, command: 'python read.py' }
+  expect(faults({ a: read })).toContain('has algo_name or command, not both')
 })
 
 it.each([task, { command: { connection: 'tool' } }, { http: { connection: 'crm' } }, { run: 'other' }])(
@@ -290,14 +285,6 @@ describe('a misuse', () => {
     expect(compile({ train: task, 'train.3': task })).toHaveProperty(['train.3'])
   })
 
-  it('is only a warning in a document that could have been registered with it', () => {
-    const details = { a: { ...task, max_active: 2, on_timeout: 'retry', allow_failure: 'maybe' } }
-    const { plan, warnings } = parsed(documentWith(details, { timeout: 'long' }))
-    expect(warnings.map(({ code }) => code)).toEqual(Array.from({ length: 4 }, () => 'ignored_key'))
-    expect(planFormatOf(plan)).toBe(1)
-    expect(faults({ a: { wait: '1s' } }, { timeout: 'long' })).toContain('timeout must be a duration')
-  })
-
   it.each([
     ['withItems', 'for_each'],
     ['withParam', 'for_each'],
@@ -305,6 +292,6 @@ describe('a misuse', () => {
     ['soft_fail', 'on_timeout'],
     ['poke_interval', 'wait'],
   ])('in the spelling %s gets the hint %s', (key, suggestion) => {
-    expect(parsed(documentWith({ a: { ...task, [key]: 1 } })).warnings).toMatchObject([{ suggestion }])
+    expect(faults({ a: { ...task, [key]: 1 } })).toContain(`write ${suggestion}:`)
   })
 })

@@ -1,6 +1,6 @@
 import { dumpDagDocument } from '@celeriac/dag'
 import { expect, test } from 'vitest'
-import { findings, parse, parsed } from './documents.ts'
+import { findings, parse, parsed, refusal } from './documents.ts'
 
 /** An operator `b` after `a`, with these keys; `top` stands above `dag`. */
 const withKeys = (keys: string, top = ''): string => `${top}
@@ -143,9 +143,8 @@ test.each([
 })
 
 test("keys of other systems are answered with this one's spelling", () => {
-  const messageOf = (keys: string) => parsed(withKeys(keys)).warnings.map(({ message }) => message)
-  expect(messageOf('upstream: [a]')[0]).toContain('write depends_on: [a, b]')
-  expect(messageOf('execution_timeout: 5')[0]).toContain('write timeout: 10m')
+  expect(refusal(withKeys('upstream: [a]'))).toContain('write depends_on: [a, b]')
+  expect(refusal(withKeys('execution_timeout: 5'))).toContain('write timeout: 10m')
 })
 
 test("Airflow's trigger rules are understood, or answered with the nearest one", () => {

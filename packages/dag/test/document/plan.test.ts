@@ -174,11 +174,10 @@ test('lines are counted for all kinds of line ends', () => {
   expect(findings(`a-1: 1\r\na-2: 1\n${one('')}`)).toEqual(['unknown_key 1:1 a-1', 'unknown_key 2:1 a-2'])
 })
 
-test('an operator of the executor dc may name its platform; any other is told that the name is ignored', () => {
+test('an operator of the executor dc may name its platform; any other may not', () => {
   expect(operatorOf('executor: dc\nplatform: big-ray')).toMatchObject({ executor: 'dc', platform: 'big-ray' })
-  expect(operatorOf('platform: linux/amd64')).not.toHaveProperty('platform')
   expect(findings(one('platform: linux/amd64'))).toEqual([
-    'ignored_key 8:7 dag.operator_details.read.platform',
+    'invalid_value 8:7 dag.operator_details.read.platform',
   ])
   expect(findings(one('executor: dc\nplatform: Big Ray'))).toEqual([
     'invalid_value 9:17 dag.operator_details.read.platform',

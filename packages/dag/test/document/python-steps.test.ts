@@ -131,19 +131,3 @@ test.each([
     { path: paths.at(-1) },
   ])
 })
-
-test.each([
-  ['pandas', ['pandas', 'plain', undefined], false],
-  [null, [undefined, 'plain', undefined], false],
-  ['polars', [undefined, 'plain', undefined], true],
-])(
-  'frames: %s reaches only the Python operators that have none of their own',
-  (frames, expected, isIgnored) => {
-    const own = { algo_name: 'python', params: { code: 'x', frames: 'plain' } }
-    const document = JSON.parse(sourceOf({ code: 'x' }, { others: { own, read } })) as object
-    const parsed = parseDagDocument(JSON.stringify({ ...document, frames }), { algorithms })
-    if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems))
-    expect(parsed.plan.operators.map(({ params }) => params['frames'])).toEqual(expected)
-    expect(parsed.warnings.some(({ path }) => path === 'frames')).toBe(isIgnored)
-  },
-)

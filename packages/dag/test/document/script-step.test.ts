@@ -86,8 +86,8 @@ test('a whole float stays a float in args and env', () => {
   expect(sent).toContain('"env":{"A":3.0}')
 })
 
-test('a step that logs to MLflow is not cached, even on request', () => {
+test('a step that logs to MLflow cannot ask for the cache', () => {
   expect(JSON.stringify(parse({ mlflow: 'a' }, { cache: true }))).toContain(
-    'cache is ignored: logging to MLflow',
+    'cache cannot be used here, because logging to MLflow',
   )
 })

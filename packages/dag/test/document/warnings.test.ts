@@ -10,32 +10,18 @@ const read = `dag:
       params: {data_id: 40}
 `
 
-test('unknown keys are kept, with a warning that names the nearest one', () => {
-  const result = parse(`${read}      tiemout: 10s\n      remark: {any: [thing]}\n`)
-  expect(result).toMatchObject({
-    ok: true,
-    warnings: [
-      { code: 'unknown_key', severity: 'warning', line: 8, column: 7, suggestion: 'timeout' },
-      {
-        code: 'unknown_key',
-        severity: 'warning',
-        line: 9,
-        column: 7,
-        path: 'dag.operator_details.read.remark',
-      },
+test('unknown keys are refused, each with its place and the nearest known one', () => {
+  expect(parse(`${read}      tiemout: 10s\n      remark: {any: [thing]}\n`)).toMatchObject({
+    ok: false,
+    problems: [
+      { code: 'unknown_key', line: 8, column: 7, suggestion: 'timeout' },
+      { code: 'unknown_key', line: 9, column: 7, path: 'dag.operator_details.read.remark' },
     ],
-    document: { dag: { operator_details: { read: { tiemout: '10s', remark: { any: ['thing'] } } } } },
   })
 })
 
 test('keys that begin with x- are the author’s own', () => {
   expect(findings(`x-team: risk\n${read}      x-note: 1\n`)).toEqual([])
-})
-
-test('what is not acted upon yet is kept, with a warning', () => {
-  const source = `pool: night\npriority: 5\n${read}      cache: 1d\n      resources: {memory: 2GiB}\n`
-  expect(findings(source)).toEqual(['ignored_key 10:7 dag.operator_details.read.cache'])
-  expect(parsed(source).document).toMatchObject({ pool: 'night', priority: 5 })
 })
 
 test('malformed canvas data is no obstacle', () => {
@@ -49,30 +35,26 @@ test('malformed canvas data is no obstacle', () => {
 })
 
 test('warnings are listed among the errors when there are both', () => {
-  expect(findings(`${read}      tiemout: 1\n      timeout: -1\n`)).toEqual([
-    'unknown_key 8:7 dag.operator_details.read.tiemout',
+  expect(findings(`${read}      cn_name: 1\n      timeout: -1\n`)).toEqual([
+    'malformed_canvas 8:16 dag.operator_details.read.cn_name',
     'invalid_value 9:16 dag.operator_details.read.timeout',
   ])
 })
 
 test('silence hides the warnings that it names, and no other', () => {
-  const doubtful = `${read}      tiemout: 10s\n      cache: 1d\n`
-  expect(findings(`silence: [unknown_key]\n${doubtful}`)).toEqual([
-    'ignored_key 10:7 dag.operator_details.read.cache',
+  const doubtful = `name: a\nschedule: {cron: '@daily', timezone: EST}\n${read}      cn_name: 1\n`
+  expect(findings(`silence: [fixed_time_zone]\n${doubtful}`)).toEqual([
+    'malformed_canvas 11:16 dag.operator_details.read.cn_name',
   ])
   expect(parsed(`silence: unknown_pool\n${read}`).plan.silence).toEqual(['unknown_pool'])
 })
 
 test.each([
-  ['unknown_kye', { code: 'invalid_value', suggestion: 'unknown_key' }],
+  ['unknown_pol', { code: 'invalid_value', suggestion: 'unknown_pool' }],
+  ['unknown_key', { code: 'invalid_value' }],
+  ['input_unchanged', { code: 'invalid_value', message: expect.stringContaining('on its operator') }],
   ['event_cycle', { code: 'invalid_value', message: expect.stringContaining('errors cannot') }],
   ['constructor', { code: 'invalid_value' }],
 ])('silence refuses %s', (code, problem) => {
   expect(parse(`silence: [${code}]\n${read}`)).toMatchObject({ ok: false, problems: [problem] })
-})
-
-test('a verdict at the top stays a warning, which silence cannot hide', () => {
-  expect(findings(`silence: [input_unchanged, ignored_key]\n${read}`)).toEqual([
-    'ignored_key 1:11 silence[0]',
-  ])
 })

@@ -69,4 +69,5 @@ export const migrationNames: readonly string[] = [
   '0066_source_reads',
   '0067_failed_calls',
   '0068_installation',
+  '0069_plan_revision',
 ]

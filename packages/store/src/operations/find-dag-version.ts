@@ -1,8 +1,9 @@
-import { and, eq, sql, type SQL } from 'drizzle-orm'
+import { createHash } from 'node:crypto'
+import { and, eq, gt, ne, sql, type SQL } from 'drizzle-orm'
 import type { DagVersionRecord } from '@celeriac/core'
 import type { Operation } from '../database.ts'
 import { epochMs } from '../schema/columns.ts'
-import { dags, dagVersions } from '../schema/index.ts'
+import { dags, dagVersions, unscreenedBundles } from '../schema/index.ts'
 import { isUuid } from '../uuid.ts'
 
 export const authorshipColumn = sql<Pick<DagVersionRecord, 'author' | 'origin' | 'publications'>>`
@@ -54,4 +55,32 @@ export const findDagVersion: Operation<'findDagVersion'> = async (database, { id
     ...(archive !== null && { isArchived: true }),
     ...(formerNames.length > 0 && { formerNames }),
   }
+}
+
+export const listVersionsOfSource: Operation<'listVersionsOfSource'> = (
+  database,
+  { name, source, exceptHash },
+) =>
+  database.query((db) =>
+    db
+      .select({ plan: dagVersions.plan, contentHash: dagVersions.contentHash })
+      .from(dagVersions)
+      .where(
+        and(
+          eq(dagVersions.dagId, sql`(select id from dags where name = ${name})`),
+          gt(dagVersions.version, 0),
+          ne(dagVersions.contentHash, exceptHash),
+          // The length is known without unpacking the text.
+          sql`case when octet_length(${dagVersions.source}) = ${Buffer.byteLength(source)}
+            then encode(sha256(convert_to(${dagVersions.source}, 'UTF8')), 'hex') = ${createHash('sha256').update(source).digest('hex')}
+            else false end`,
+        ),
+      ),
+  )
+
+export const isUnscreenedBundle: Operation<'isUnscreenedBundle'> = async (database, id) => {
+  const rows = await database.query((db) =>
+    db.select().from(unscreenedBundles).where(eq(unscreenedBundles.id, id)),
+  )
+  return rows.length > 0
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { and, eq, inArray, sql } from 'drizzle-orm'
+import { and, eq, sql } from 'drizzle-orm'
 import {
   AppError,
   dagArchived,
@@ -128,7 +128,7 @@ interface KnownContent {
 }
 
 async function findContent(db: Queryable, dag: NewDag): Promise<KnownContent | null> {
-  const matches = await db
+  const [found] = await db
     .select({
       ...dagVersionColumns,
       facts: factColumns,
@@ -136,13 +136,7 @@ async function findContent(db: Queryable, dag: NewDag): Promise<KnownContent | n
     })
     .from(dags)
     .innerJoin(dagVersions, eq(dagVersions.dagId, dags.id))
-    .where(
-      and(
-        eq(dags.name, dag.name),
-        inArray(dagVersions.contentHash, [dag.contentHash, dag.formerContentHash ?? dag.contentHash]),
-      ),
-    )
-  const [found] = matches.toSorted((a, b) => a.version - b.version)
+    .where(and(eq(dags.name, dag.name), eq(dagVersions.contentHash, dag.contentHash)))
   if (found === undefined) return null
   const { isNewest, facts, authorship, ...version } = found
   if (facts.archive !== null) throw dagArchived(dag.name)
@@ -291,6 +285,7 @@ async function insertVersion(
       notify: dag.plan.notify ?? null,
       hasLastValues: dag.plan.operators.some(({ algoName }) => algoName === lastValueAlgorithm),
       planFormat: planFormatOf(dag.plan),
+      sourceChanges: [],
       createdAt: sql`now()`,
     })
     .returning({ version: dagVersions.version, createdAt: epochMs(dagVersions.createdAt) })

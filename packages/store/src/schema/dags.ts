@@ -82,6 +82,8 @@ export const dagVersions = pgTable(
     /** What a scheduler must know to run the plan; see `planFormatOf`. Null: a release before 0.3 registered it. */
     planFormat: smallint('plan_format'),
     contentHash: text('content_hash').notNull(),
+    /** How publishing the source again would change the version. Null until `SourceReview` has compiled it. */
+    sourceChanges: jsonb('source_changes').$type<readonly string[]>(),
     author: text('author'),
     origin: jsonb('origin').$type<DagOrigin>(),
     publications: jsonb('publications').$type<readonly DagPublication[]>(),
@@ -90,10 +92,16 @@ export const dagVersions = pgTable(
   (table) => [
     primaryKey({ name: 'dag_versions_pkey', columns: [table.dagId, table.version] }),
     unique('dag_versions_content_key').on(table.dagId, table.contentHash),
+    index('dag_versions_changed')
+      .on(table.dagId, table.version)
+      .where(sql`${table.sourceChanges} <> '[]'`),
     check('dag_versions_version', sql`${table.version} <> 0`),
     check('dag_versions_operator_count', sql`${table.operatorCount} >= 0`),
   ],
 )
+
+/** The bundles that may hold files which git ignores. Only a migration adds to them, and viewers cannot read them. */
+export const unscreenedBundles = pgTable('unscreened_bundles', { id: text('id').primaryKey() })
 
 /** The names that DAGs had before they were renamed. Callers and followers that use them keep working. */
 export const formerDagNames = pgTable(

@@ -87,6 +87,13 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
     { what: 'one made here', run: (store) => store.registerDag({ ...newDag, isMade: true }) },
     { what: 'a known content', run: (store) => store.registerDag({ ...newDag, contentHash: 'hash-2' }) },
   ],
+  listVersionsOfSource: [
+    {
+      what: 'by name',
+      run: (store) => store.listVersionsOfSource({ name: 'dag-7', source: 'dag: {}', exceptHash: '' }),
+    },
+  ],
+  isUnscreenedBundle: [{ what: 'by id', run: (store) => store.isUnscreenedBundle('0') }],
   findDagVersion: [
     {
       what: 'the newest by name',

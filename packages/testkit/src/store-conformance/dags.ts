@@ -46,12 +46,17 @@ export function exerciseDags(use: () => StoreUnderTest): void {
     expect(await store.registerDag(dag)).toEqual({ version: first, isNew: false, replacedVersion: 2 })
   })
 
-  test('a version in the former spelling of a document is the existing version', async () => {
+  test('versions are found by their exact source, except drafts without a number and the given hash', async () => {
     const { store } = use()
-    const dag = aDag()
-    const { version } = await store.registerDag(dag)
-    const respelt = { ...dag, contentHash: randomUUID(), formerContentHash: dag.contentHash }
-    expect(await store.registerDag(respelt)).toMatchObject({ version, isNew: false })
+    const dag = { ...aDag(), source: 'name: 销售 1' }
+    await store.registerDag(dag)
+    await store.registerDag({ ...dag, source: 'name: 销售 2', contentHash: randomUUID() })
+    await store.registerDag({ ...dag, contentHash: randomUUID(), isDraft: true, isUnnumbered: true })
+    const { name, source, plan, contentHash } = dag
+    expect(await store.listVersionsOfSource({ name, source, exceptHash: '' })).toEqual([
+      { plan, contentHash },
+    ])
+    expect(await store.listVersionsOfSource({ name, source, exceptHash: contentHash })).toEqual([])
   })
 
   test('the same content under another name is another DAG', async () => {

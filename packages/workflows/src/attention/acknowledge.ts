@@ -21,6 +21,12 @@ interface AcknowledgeRequest {
 /** No list looks further back. */
 const maxDays = 90
 
+function daysAcknowledged(kind: AttentionItem['kind']): number {
+  // A stored version does not change, so it is listed only once.
+  if (kind === 'changed_source') return 100 * 365
+  return Object.values(undatedKinds).flat().includes(kind) ? 1 : maxDays
+}
+
 /** Takes an item off the list, or replaces its note. Throws NOT_FOUND_ATTENTION_ITEM and AUTH_FORBIDDEN. */
 export async function acknowledgeItem(
   { id, days, by, note: typed }: AcknowledgeRequest,
@@ -31,7 +37,7 @@ export async function acknowledgeItem(
   // Viewers and the audit log get the note, which may quote a connection URL.
   const note = hideStoredSecrets(typed)
   const at = deps.clock.now()
-  const lastsMs = Object.values(undatedKinds).flat().includes(kind) ? dayMs : maxDays * dayMs
+  const lastsMs = daysAcknowledged(kind) * dayMs
   const keys = occurrences.map(({ key }) => key)
   await requireStore(deps).putAcknowledgement({ id, kind, by, note, at, lastsMs, keys })
   return { ...item, acknowledgement: { by, at: isoOf(at), note } }

@@ -22,6 +22,7 @@ export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
   failed_items: 'dag',
   doubtful_runs: 'dag',
   pending_approvals: 'dag',
+  changed_source: 'dag',
   failed_firings: 'schedule',
   skipped_events: 'schedule',
   no_fitting_worker: 'dag',

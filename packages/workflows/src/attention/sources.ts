@@ -384,6 +384,18 @@ const approvals: Source = async ({ store }) => {
   return { items: [...groups.values()], isCut: page.cursor !== null }
 }
 
+const dags: Source = async (deps) => ({
+  items: (await requireStore(deps).listChangedSources()).map(({ dagId, name, version, changes }) => ({
+    kind: 'changed_source',
+    subject: name,
+    count: 1,
+    since: null,
+    version,
+    message: changes.join('; '),
+    occurrences: [{ key: JSON.stringify(['changed_source', dagId, version, changes]), at: null }],
+  })),
+})
+
 /** The most urgent first. */
 export const sources: Readonly<Record<AttentionSource, Source>> = {
   workers: workersWithSetAside,
@@ -396,4 +408,5 @@ export const sources: Readonly<Record<AttentionSource, Source>> = {
   models,
   approvals,
   tokens,
+  dags,
 }

@@ -15,6 +15,7 @@ import { refuseArchivedDag } from '../dags/archive-dag.ts'
 import { findDag } from '../dags/register-document.ts'
 import type { ChangeRunDeps } from '../runs/change-run.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
+import { requireFilledReferences } from '../schedules/unfilled-references.ts'
 import { planImpact } from '../runs/impact/plan-impact.ts'
 import { planPartImpact } from '../runs/partial/part-impact.ts'
 import type { PlanDeps } from '../runs/partial/plan-run.ts'
@@ -95,6 +96,7 @@ async function plan(
   // A plan tells of a value that an algorithm refuses, or of a missing data set, as the real request would.
   const first = steps.find(({ action }) => action === 'run')
   if (first === undefined) return planned
+  requireFilledReferences(dag)
   const id = nextRunId(dag.dagId, first)
   const inputs = await inputsOfPlan(dag, deps)(id, given, first.context)
   // Missing outputs refuse the request before it has made any run.

@@ -1,12 +1,19 @@
 /** Binds the data set names of a document to ids once, so that no later upload can redirect the registered DAG. */
 import { datasetNameOf, type ProblemView } from '@celeriac/contracts'
-import { isLateTemplate, withDatasetIds, type DagPlan, type Store } from '@celeriac/core'
+import {
+  isLateTemplate,
+  sourcesOf,
+  withDatasetIds,
+  type DagPlan,
+  type JsonObject,
+  type Store,
+} from '@celeriac/core'
 import { findRelativePath, type AlgorithmCatalog, type DocumentSchedule } from '@celeriac/dag'
 import { findDagScope, type NameDeps } from '../inputs/dataset-names.ts'
 import { listNameUses, resolveNameUses, toNameProblem, writesDataset } from '../inputs/plan-names.ts'
 import { namesDataset, resolveSourceNames } from '../schedules/check-sources.ts'
 import { toWarning } from '../schedules/schedule-warnings.ts'
-import { invalidDag, saltHash, type CheckedDocument, type NamingDocument } from './check-document.ts'
+import { contentHashOf, invalidDag, type CheckedDocument, type NamingDocument } from './check-document.ts'
 import { locateProblems } from './sent-document.ts'
 
 type Deps = NameDeps & { readonly algorithms: AlgorithmCatalog }
@@ -15,8 +22,6 @@ interface BoundDocument {
   readonly plan: DagPlan
   readonly schedule: DocumentSchedule | null
   readonly problems: readonly ProblemView[]
-  /** Changes with the ids that were chosen. Null if the document has no names. */
-  readonly fingerprint: string | null
 }
 
 /** A name that comes from a parameter is resolved for each run instead. */
@@ -37,8 +42,8 @@ export async function resolveDocumentNames(
   planned: readonly string[] = listWrittenNames(plan, deps.algorithms),
 ): Promise<BoundDocument> {
   const uses = listFixedUses(plan, deps.algorithms)
-  if (uses.length === 0 && !namesDataset(schedule?.spec))
-    return { plan, schedule, problems: [], fingerprint: null }
+  const followsName = namesDataset(schedule?.spec)
+  if (uses.length === 0 && !followsName) return { plan, schedule, problems: [] }
   const scope = { ...(await findDagScope(name, deps)), planned: new Set(planned) }
   const { bindings, problems } = await resolveNameUses(uses, scope)
   let bound = null
@@ -47,11 +52,17 @@ export async function resolveDocumentNames(
   } catch (error) {
     problems.push(toNameProblem(error, 'schedule.after'))
   }
+  const sources = followsName && bound ? sourcesOf({ spec: bound.spec as JsonObject }) : null
   return {
-    plan: { ...plan, operators: plan.operators.map((operator) => withDatasetIds(operator, bindings)) },
+    plan: {
+      ...plan,
+      ...(sources && {
+        scheduleDatasets: sources.flatMap((each) => ('dataset' in each ? each.dataset : [])),
+      }),
+      operators: plan.operators.map((operator) => withDatasetIds(operator, bindings)),
+    },
     schedule: bound,
     problems: locateProblems(source, problems),
-    fingerprint: JSON.stringify([bindings, bound?.spec.after]),
   }
 }
 
@@ -61,11 +72,11 @@ export async function bindDatasets<Read extends CheckedDocument & NamingDocument
   deps: Deps,
   planned?: readonly string[],
 ): Promise<Read> {
-  const { plan, schedule, problems, fingerprint } = await resolveDocumentNames(read, deps, planned)
+  const { plan, schedule, problems } = await resolveDocumentNames(read, deps, planned)
   if (problems.length > 0) throw invalidDag(problems)
-  if (fingerprint === null) return read
-  const contentHash = saltHash(read.contentHash, fingerprint)
-  return { ...read, plan, schedule, contentHash, formerContentHash: undefined }
+  return plan === read.plan
+    ? read
+    : { ...read, plan, schedule, contentHash: contentHashOf(read.source, plan) }
 }
 
 /** Warns of files that no worker can read, and of uploads that a run would replace. */

@@ -1,21 +1,9 @@
 import type { ProblemView, ValidationView } from '@celeriac/contracts'
-import {
-  AppError,
-  invalidTarget,
-  isAppError,
-  partOf,
-  placeholdersIn,
-  planFormatOf,
-  type DagLabels,
-  type DagPlan,
-  type Parameter,
-  type PlanOperator,
-} from '@celeriac/core'
+import { AppError, isAppError, planFormatOf, type DagLabels, type DagPlan } from '@celeriac/core'
 import {
   dagNameFault,
   datasetUsesOf,
   findRelativePath,
-  formerSourceOf,
   parseDagDocument,
   readTrails,
   type AlgorithmCatalog,
@@ -33,7 +21,7 @@ import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
 import { listTimesRead, type TimeName } from '../schedules/times-read.ts'
 import type { FollowingDocument } from '../schedules/check-sources.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
-import { isBuiltinAlgorithm } from './builtin-algorithms.ts'
+import type { FramedDocument } from './keep-frames.ts'
 import { problemView, readSentDocument, type SentDocument } from './sent-document.ts'
 import { connectionUsesOf, type ConnectionUse } from './unknown-connections.ts'
 import { parameterView } from './views.ts'
@@ -50,14 +38,12 @@ export interface DocumentRules {
  * A document without errors. Document and plan are JSON texts: those of a large document take so long to take apart and
  * put together that nobody else would be served meanwhile, and the database takes texts.
  */
-export interface CheckedDocument {
-  readonly name: string
+export interface CheckedDocument extends FramedDocument {
   readonly source: string
   readonly documentJson: string
   readonly planJson: string
   readonly operatorCount: number
   readonly contentHash: string
-  readonly formerContentHash?: string
   readonly labels: DagLabels
   readonly maxActiveRuns: number | null
   readonly datasetUses: readonly DatasetUse[]
@@ -78,26 +64,16 @@ export function checkDocument(
   rules: DocumentRules,
 ): CheckedDocument {
   const { source, name, parsed } = parse(sent, givenName, rules)
-  const hasForms = dependsOnForms(parsed.plan, rules.algorithms) || hasEncodings(parsed.plan)
-  function hashContent(text: string): string {
-    const own = contentHashOf(text, parsed.plan)
-    // Release 0.5 may have stored this source with a plan that drops its unreadable targets.
-    const plain = parsed.plan.notify?.failure.includes(invalidTarget) ? saltHash(own, 'notify') : own
-    // Release 0.4 may have stored this source with a plan that ignores its edition.
-    if (parsed.edition !== undefined) return saltHash(plain, 'edition')
-    const hash = hasForms ? saltHash(plain, 'forms') : plain
-    return parsed.hasOperatorDefaults ? saltHash(hash, 'operator_defaults') : hash
-  }
-  const contentHash = hashContent(source)
-  const formerSource = formerSourceOf(source)
+  const planJson = JSON.stringify(parsed.plan)
+  const contentHash = contentHashOf(source, parsed.plan, planJson)
   return {
     name: name ?? nameByHash(contentHash),
     source,
     documentJson: JSON.stringify(parsed.document),
-    planJson: JSON.stringify(parsed.plan),
+    planJson,
     operatorCount: parsed.plan.operators.length,
     contentHash,
-    ...(formerSource !== null && { formerContentHash: hashContent(formerSource) }),
+    withDefaultFrames: parsed.withDefaultFrames ?? [],
     labels: parsed.metadata,
     maxActiveRuns: parsed.maxActiveRuns,
     datasetUses: datasetUsesOf(parsed.plan, rules.algorithms),
@@ -126,6 +102,7 @@ export function validateDocument(
   /** Its plan has only the operators that write a data set, or read a name or a relative path. */
   readonly naming?: NamingDocument
   readonly follower?: FollowingDocument
+  readonly framed?: FramedDocument
   readonly timesRead?: readonly TimeName[]
   readonly silence?: readonly string[]
 } {
@@ -133,10 +110,10 @@ export function validateDocument(
     const { source, name, parsed } = parse(sent, givenName, rules)
     const poolUses = poolUsesOf(parsed.plan)
     const connectionUses = connectionUsesOf(parsed.plan)
-    const dagName = name ?? nameByHash(contentHashOf(source, parsed.plan))
+    const dagName = name ?? nameByHash(namingDigitsOf(source, parsed.plan))
     const calls = parsed.plan.operators.filter(({ wait }) => wait?.kind === 'run')
     const effects = effectsOf(dagName, parsed.plan, rules.algorithms)
-    const { schedule } = parsed
+    const { schedule, withDefaultFrames } = parsed
     const operators = parsed.plan.operators.filter(
       (each) =>
         writesDataset(each) ||
@@ -151,6 +128,7 @@ export function validateDocument(
         follower: { ...effects, source, schedule },
         naming: { name: dagName, source, schedule, plan: { operators } },
       }),
+      ...(withDefaultFrames && { framed: { name: dagName, withDefaultFrames } }),
       ...(timesRead.length > 0 && { timesRead }),
       ...(parsed.plan.silence && { silence: parsed.plan.silence }),
       ...(poolUses.length > 0 && { poolUses }),
@@ -198,46 +176,19 @@ function parse(sent: SentDocument, givenName: string | undefined, rules: Documen
   return { source, name, parsed }
 }
 
-export const hashOf = (source: string): string => createHash('sha256').update(source).digest('hex')
+const hashOf = (source: string): string => createHash('sha256').update(source).digest('hex')
 
-/**
- * Release 0.2 registered documents while it ignored keys such as `for_each`. With the same hash, registering one of them
- * again would return that old version and its plan. No valid source holds a NUL, so none has this hash by itself.
- */
-export function contentHashOf(source: string, plan: DagPlan): string {
-  // Release 0.5 ignored `lock` in the same way, and release 0.3 `sensitive`.
-  if (planFormatOf(plan) === 4) return hashOf(`${source}\0lock`)
-  if (plan.operators.some(({ sensitivity }) => sensitivity !== undefined))
-    return hashOf(`${source}\0sensitive`)
-  return hashOf(planFormatOf(plan) === 1 ? source : `${source}\0plan format 2`)
-}
+/** A version is unchanged if its source and its plan are. The hash begins with the digits that name a nameless DAG. */
+export const contentHashOf = (source: string, plan: DagPlan, planJson = JSON.stringify(plan)): string =>
+  namingDigitsOf(source, plan) + hashOf(`${source}\0${planJson}`).slice(12)
 
-/** Release 0.3 stored the plan of the same source without forms, encodings and defaults. The digits that name a nameless DAG stay. */
-export const saltHash = (hash: string, salt: string): string =>
-  hash.slice(0, 12) + hashOf(`${hash}\0${salt}`).slice(12)
-
-const hasEncodings = ({ operators }: DagPlan): boolean =>
-  operators.flatMap(placeholdersIn).some(({ encoding }) => encoding !== undefined)
-
-function dependsOnForms(
-  { operators, parameters = [], scheduleValues = {} }: DagPlan,
-  algorithms: AlgorithmCatalog,
-): boolean {
-  const readsForm = ({ algoName, params, form }: PlanOperator): boolean =>
-    !isBuiltinAlgorithm(algoName) ||
-    // To a built-in algorithm, 1.0 and 1 differ only in a parameter that has several meanings.
-    Object.entries(params).some(
-      ([name, value]) =>
-        partOf(form, 'params', name) !== null &&
-        (typeof value !== 'number' ||
-          algorithms.get(algoName)?.params.properties[name]?.['anyOf'] !== undefined),
-    )
-  const isSpelled = ({ name, type }: Parameter): boolean =>
-    (type === 'number' || type === 'list') && typeof scheduleValues[name] === 'string'
-  return (
-    parameters.some((each) => (each.defaultForm ?? each.enumForm) !== undefined || isSpelled(each)) ||
-    operators.some((each) => each.forEach?.form !== undefined || (each.form !== undefined && readsForm(each)))
-  )
+/** These digits are in stored names, under which DAGs keep their last values and receipts. They must never change. */
+function namingDigitsOf(source: string, plan: DagPlan): string {
+  const digits = (suffix: string): string => hashOf(source + suffix).slice(0, 12)
+  const format = planFormatOf(plan)
+  if (format === 4) return digits('\0lock')
+  if (plan.operators.some(({ sensitivity }) => sensitivity !== undefined)) return digits('\0sensitive')
+  return digits(format === 1 ? '' : '\0plan format 2')
 }
 
 export const nameByHash = (contentHash: string): string => `dag-${contentHash.slice(0, 12)}`

@@ -1,7 +1,6 @@
 import type { ProblemView, RegisteredDagView } from '@celeriac/contracts'
 import {
   AppError,
-  isMapping,
   type DagHead,
   type DagPlan,
   type DagVersionRecord,
@@ -10,8 +9,9 @@ import {
   type RegisteredDag,
   type Store,
 } from '@celeriac/core'
-import { latestEdition, omitSilenced } from '@celeriac/dag'
+import { omitSilenced } from '@celeriac/dag'
 import type { DatasetUse, AlgorithmCatalog, DocumentSchedule } from '@celeriac/dag'
+import { isDeepStrictEqual } from 'node:util'
 import { checkDagCalls } from '../children/check-calls.ts'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
 import { checkDocumentSources } from '../schedules/check-sources.ts'
@@ -22,10 +22,11 @@ import { checkChangedTimes, checkSchedule, toWarning } from '../schedules/schedu
 import { findTimesRead } from '../schedules/times-read.ts'
 import { documentScheduleView } from '../schedules/views.ts'
 import { bindDatasets, checkDataOperators } from './bind-datasets.ts'
-import { contentHashOf, invalidDag, nameByHash, type CheckedDocument } from './check-document.ts'
+import { invalidDag, nameByHash, type CheckedDocument } from './check-document.ts'
 import { findBrokenCallers, toCalleeWarning } from './dependents.ts'
 import type { DocumentChecks } from './document-work.ts'
-import { sentText, type SentDocument } from './sent-document.ts'
+import { checkFrames } from './keep-frames.ts'
+import { locateProblems, sentText, type SentDocument } from './sent-document.ts'
 import { admitSteps, type CodeGate } from './step-code.ts'
 import { checkTaskOperators, type TaskOperatorDeps } from './task-operators.ts'
 import { checkConnectionUses, connectionUsesOf, type ConnectionDeps } from './unknown-connections.ts'
@@ -53,21 +54,11 @@ export interface RegisteredDocument extends RegisteredDag {
   readonly warnings: readonly ProblemView[]
   /** Names of the schedules that start this version from now on, in place of another. */
   readonly changedSchedules: readonly string[]
-  /** Advice that is no warning, so that no strict check fails on it. */
-  readonly notice: string | null
 }
 
 type StoreOptions = Pick<
   NewDag,
-  | 'isMade'
-  | 'formerContentHash'
-  | 'isDraft'
-  | 'isUnnumbered'
-  | 'comment'
-  | 'idempotencyKey'
-  | 'author'
-  | 'origin'
-  | 'membership'
+  'isMade' | 'isDraft' | 'isUnnumbered' | 'comment' | 'idempotencyKey' | 'author' | 'origin' | 'membership'
 > & {
   readonly baseVersion?: number | undefined
 }
@@ -142,7 +133,7 @@ export const chooseDagName = ({ name, contentHash }: CheckedDocument, { teamGuar
 export async function readDocument(
   document: SentDocument | string,
   name: string | undefined,
-  { documents }: RegistrationDeps,
+  { documents }: Pick<RegistrationDeps, 'documents'>,
 ): Promise<ReadDocument> {
   const checked = await documents.do(
     'check',
@@ -167,18 +158,28 @@ export async function storeDocument(
   deps: RegistrationDeps,
 ): Promise<RegisteredDag> {
   const { store } = deps
-  const { name, source, plan, labels, maxActiveRuns, schedule, formerContentHash } = read
+  const { name, source, plan, labels, maxActiveRuns, schedule } = read
+  const sameSource = await store.listVersionsOfSource({ name, source, exceptHash: read.contentHash })
+  const plans = sameSource.map((each) => each.plan)
+  const problems = [
+    // A draft replaces nothing.
+    ...(options.isDraft === true ? [] : await checkFrames(read, store, plans)),
+    ...(await checkPools(poolUsesOf(plan), store)).filter(({ severity }) => severity === 'error'),
+  ]
+  if (problems.length > 0) throw invalidDag(locateProblems(source, problems))
+  // A stored version with this source and plan is the same content, whichever hash it was stored with.
+  const { contentHash } = sameSource.find((each) => isDeepStrictEqual(each.plan, plan)) ?? read
   return store.registerDag({
     // An apply checks the calls once all its documents are stored.
-    claim: await claimDag(read, deps, { checksCalls: options.membership === undefined }),
+    claim: await claimDag({ name, plan, contentHash }, deps, {
+      checksCalls: options.membership === undefined,
+    }),
     name,
     source,
     plan,
     labels,
     maxActiveRuns,
-    // A repeated training request must find the version that release 0.3 made, which never wrote 1.0.
-    contentHash: options.isMade === true ? contentHashOf(source, plan) : read.contentHash,
-    formerContentHash,
+    contentHash,
     document: JSON.parse(read.documentJson) as JsonObject,
     schedule: schedule && toSettings(schedule, await store.readClock()),
     startsPaused: schedule?.startsPaused === true,
@@ -203,15 +204,8 @@ export async function reviewDocument(
     replacedVersion === undefined
       ? null
       : await store.findDagVersion({ idOrName: version.dagId, version: replacedVersion })
-  const isFirst = !isDraft && (isNew || registered.wasDraft === true) && replaced === null
-  const { edition, dag } = version.document
-  const hasEdition = (edition ?? (dag !== undefined && isMapping(dag) ? dag['edition'] : null)) != null
   return {
     ...registered,
-    notice:
-      isFirst && !hasEdition
-        ? `${version.name} has no edition, so it gets the defaults of early releases; add edition: ${latestEdition}, or in Python @dag(edition=${latestEdition})`
-        : null,
     replaced,
     documentSchedule: schedule,
     operatorCount,
@@ -255,12 +249,7 @@ export const publicationView = ({
   schedule,
   changedSchedules,
   replaced,
-  notice,
-}: RegisteredDocument): Pick<
-  RegisteredDagView,
-  'schedule' | 'changed_schedules' | 'replaced' | 'notice'
-> => ({
-  ...(notice !== null && { notice }),
+}: RegisteredDocument): Pick<RegisteredDagView, 'schedule' | 'changed_schedules' | 'replaced'> => ({
   schedule: schedule ? documentScheduleView(schedule) : null,
   ...(changedSchedules.length > 0 && { changed_schedules: [...changedSchedules] }),
   ...(replaced && { replaced: replacedView(replaced) }),

@@ -11,6 +11,7 @@ import { findTimesRead, includesInterval } from '../schedules/times-read.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
 import { checkDataOperators, resolveDocumentNames } from './bind-datasets.ts'
 import type { DocumentChecks } from './document-work.ts'
+import { checkFrames } from './keep-frames.ts'
 import type { SentDocument } from './sent-document.ts'
 import { checkBundles } from './step-code.ts'
 import { checkConnectionUses, type ConnectionDeps } from './unknown-connections.ts'
@@ -31,6 +32,7 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
     caller,
     follower: unbound,
     naming,
+    framed,
     timesRead: ownTimes = [],
     silence,
     ...verdict
@@ -44,6 +46,8 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
     }
   const missing = [
     ...(bound?.problems ?? []),
+    ...(framed === undefined ? [] : await checkFrames(framed, deps.store)),
+    ...(await checkPools(poolUses, deps.store)),
     ...(await checkBundles(bundleUses, deps.artifacts)),
     ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store, deps)),
     ...(follower === undefined ? [] : await checkDocumentSources(follower, deps)),
@@ -58,7 +62,6 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
     ...missing,
     ...verdict.problems,
     ...(bound === undefined ? [] : await checkDataOperators(bound.plan, deps.store)),
-    ...(await checkPools(poolUses, deps.store)),
     ...checkConnectionUses(connectionUses, deps),
     ...(rules === null ? [] : await checkSchedule(rules, timesRead, deps.store)),
   ]

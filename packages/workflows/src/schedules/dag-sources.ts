@@ -1,6 +1,5 @@
 /** The DAGs that a schedule follows, their due times, and how their runs pair. */
 import {
-  isMapping,
   sourcesOf,
   type DagVersionRecord,
   type Instant,
@@ -8,7 +7,7 @@ import {
   type ScheduleRecord,
   type Store,
 } from '@celeriac/core'
-import { editionDefaults, type Timetable } from '@celeriac/dag'
+import type { Timetable } from '@celeriac/dag'
 import { findScheduledDag } from './coverage.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
 
@@ -91,14 +90,12 @@ export interface Pairing extends Required<PairingRules>, Rhythms {
   readonly sources: readonly DagSource[]
 }
 
-/** Without an edition, daily sources pair by date, so that a run by hand can stand in for a failed one. */
+/** A stored plan without a `revision` pairs its daily sources by date. */
 export async function findPairing(schedule: ScheduleRecord, store: Store): Promise<Pairing> {
   const count = listSourceDags(schedule).length
   const sources = count > 1 ? await loadDagSources(schedule, store) : []
-  const { edition, dag } = (count > 0 ? await findScheduledDag(schedule, store) : null)?.document ?? {}
-  const { followsIntervals } = editionDefaults(
-    edition ?? (dag !== undefined && isMapping(dag) ? dag['edition'] : null),
-  )
+  const dag = count > 0 ? await findScheduledDag(schedule, store) : null
+  const followsIntervals = dag?.plan.revision !== undefined
   const rhythms = compareRhythms(sources)
   const isDaily = rhythms.frequent.length === 0
   const byDueTime = rhythms.shareTimes && (followsIntervals || !isDaily)

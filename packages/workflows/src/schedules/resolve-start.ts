@@ -21,6 +21,7 @@ import { runTimes } from '@celeriac/dag'
 import { idOf, pinOf } from '../inputs/dataset-pins.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
+import { requireFilledReferences } from './unfilled-references.ts'
 import { admitScheduledRun, admitScheduledTask, type StartRuleDeps } from '../teams/admit-starts.ts'
 
 type Firing = Pick<FiringRecord, 'id' | 'dueAt' | 'intervalStart' | 'causes'>
@@ -67,6 +68,7 @@ export async function findStarter(target: ScheduleTarget, deps: StartRuleDeps): 
       const inherited = causes ? inheritFromCauses(causes) : null
       if (inherited !== null && inherited.depth > maxEventDepth) return chainTooLong
       try {
+        requireFilledReferences(dag)
         const inputs = await inputsOf(
           id,
           valuesOf(schedule, dag.plan),

@@ -102,12 +102,7 @@ export async function requireRunOwner(
 
 /** Checks a document before it is stored. Returns what the store must check again, or undefined with one team. */
 export async function claimDag(
-  {
-    name,
-    plan,
-    contentHash,
-    formerContentHash,
-  }: Pick<NewDag, 'name' | 'plan' | 'contentHash' | 'formerContentHash'>,
+  { name, plan, contentHash }: Pick<NewDag, 'name' | 'plan' | 'contentHash'>,
   deps: GuardDeps & UseDeps,
   { checksCalls = true } = {},
 ): Promise<DagClaim | undefined> {
@@ -116,7 +111,7 @@ export async function claimDag(
   const owner = await requireDagOwner(name, deps)
   const team = owner?.team ?? teamGuard.chooseTeam()
   const isAdmin = teamGuard.isAdminOf(team)
-  const isChange = owner?.contentHash !== contentHash && owner?.contentHash !== formerContentHash
+  const isChange = owner?.contentHash !== contentHash
   if (owner?.isProtected && isChange && !isAdmin) throw protectedDagError(name, team)
   await requireOwnUses(plan, team, deps)
   if (checksCalls) await requireCallees(plan, { team, dag: name }, deps.store)

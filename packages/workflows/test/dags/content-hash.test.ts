@@ -1,35 +1,25 @@
 import { expect, test } from 'vitest'
 import { builtinCatalog } from '../../../dag/test/builtin-catalog.ts'
-import { checkDocument, hashOf } from '../../src/dags/check-document.ts'
+import { checkDocument, contentHashOf } from '../../src/dags/check-document.ts'
 import { sentText } from '../../src/dags/sent-document.ts'
 
-const algorithms = builtinCatalog()
+const check = (source: string) =>
+  checkDocument(sentText(source), undefined, { algorithms: builtinCatalog(), executors: ['local'] })
 
 test.each([
-  ['max_features: 1.0', false],
-  ['class_weight: { b: 1, a: 2 }', false],
-  ['max_features: 1', true],
-  ['n_estimators: 100.0', true],
-])('a document with %s may take the plan that an earlier release stored: %s', (param, isSame) => {
-  const source = `dag:
-  operator_rels: { rows: [fit] }
-  operator_details:
-    rows: { algo_name: read_file, params: { dataset: 1 } }
-    fit: { algo_name: random_forest, params: { target: y, ${param} } }`
-  const { name, contentHash } = checkDocument(sentText(source), undefined, {
-    algorithms,
-    executors: ['local'],
-  })
-  expect(contentHash === hashOf(source)).toBe(isSame)
+  ['{ task: t }', 'dag-d419958d12c2'],
+  ['{ task: t, allow_failure: true }', 'dag-36c2175e3fc0'],
+  ['{ task: t, sensitive: true }', 'dag-621ba899dc5b'],
+  ['{ task: t, broker: tasks }', 'dag-b49b0d74f79b'],
+])('a nameless DAG with the operator %s keeps the name under which it is stored', (operator, expected) => {
+  const { name, contentHash } = check(`dag: { operator_details: { a: ${operator} } }`)
+  expect(name).toBe(expected)
   // Retention recognises a nameless DAG by these digits.
   expect(name).toBe(`dag-${contentHash.slice(0, 12)}`)
 })
 
-test.each([
-  ['edition: 2027', false],
-  ['frames: pandas\nparameters: {}', true],
-])('a document with %j may take the plan that release 0.4 stored: %s', (top, isSame) => {
-  const source = `${top}\ndag: { operator_details: { a: { task: t } } }`
-  const { contentHash } = checkDocument(sentText(source), undefined, { algorithms, executors: ['local'] })
-  expect(contentHash === hashOf(source)).toBe(isSame)
+test('the same source with another plan has another hash', () => {
+  const { source, planJson, contentHash } = check('dag: { operator_details: { a: { task: t } } }')
+  expect(contentHashOf(source, JSON.parse(planJson))).toBe(contentHash)
+  expect(contentHashOf(source, { ...JSON.parse(planJson), priority: 1 })).not.toBe(contentHash)
 })

@@ -1,6 +1,6 @@
 import { createAlgorithmCatalog } from '@celeriac/dag'
 import { expect, test } from 'vitest'
-import { checkDocument, hashOf, validateDocument } from '../../src/dags/check-document.ts'
+import { checkDocument, validateDocument } from '../../src/dags/check-document.ts'
 import { sentText, type SentDocument } from '../../src/dags/sent-document.ts'
 
 const rules = { algorithms: createAlgorithmCatalog([]), executors: ['local'] }
@@ -46,16 +46,7 @@ test("the caller's name comes first, then that of the body, then the document's;
   })
 })
 
-test('a document with keys that release 0.2 ignored has another hash than that release gave it', () => {
-  const [plain, timed] = [rest, `timeout: 2h${rest}`].map((source) => sent(Buffer.from(source))) as [
-    SentDocument,
-    SentDocument,
-  ]
-  expect(checkDocument(plain, undefined, rules).contentHash).toBe(hashOf(rest))
-  const { source, contentHash, name } = checkDocument(timed, undefined, rules)
-  expect(contentHash).not.toBe(hashOf(source))
-  // Retention knows a DAG without a name by this relation.
-  expect([name, validateDocument(timed, undefined, rules).name]).toEqual(
-    Array.from({ length: 2 }, () => `dag-${contentHash.slice(0, 12)}`),
-  )
+test('validation and publication give a nameless DAG the same name', () => {
+  const timed = sent(Buffer.from(`timeout: 2h${rest}`))
+  expect(validateDocument(timed, undefined, rules).name).toBe(checkDocument(timed, undefined, rules).name)
 })

@@ -109,6 +109,10 @@ const wordings: Record<
     `token ${subject} is in use, and is valid only until ${localTime(at)}`,
     `tokens list --all  # replace it with one of the same rights, then: celeriac tokens revoke ${id}`,
   ],
+  changed_source: ({ subject, version }) => [
+    `the source of ${subject} v${version} would mean something else if it were published again`,
+    `dags show ${quoted(subject)}  # check these changes, then publish it again`,
+  ],
 }
 
 /** A newer server may report a kind that has no wording here. */

@@ -1,8 +1,6 @@
 import type { JsonValue } from '@celeriac/core'
-import { latestEdition } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import {
-  keepRunReferences,
   readKey,
   setAfter,
   setKey,
@@ -23,7 +21,6 @@ import { SchedulingFields } from '../../forms/scheduling-fields.tsx'
 import { NotifyField } from '../../forms/section-fields.tsx'
 import { TypedInput } from '../../forms/typed-input.tsx'
 import { useFaults } from '../../forms/use-faults.ts'
-import { Checkbox } from '../../ui/fields.tsx'
 import { useEditor, useEditorState } from '../editor-state.ts'
 import styles from './operator-panel.module.css'
 
@@ -50,8 +47,7 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
   const section = (key: 'parameters' | 'notify') => ({
     value: document.data[key],
     faults: faults.get(key),
-    onChange: (value: JsonValue | undefined) =>
-      editor.change((now) => keepRunReferences(now, setSection(now, key, value)), key),
+    onChange: (value: JsonValue | undefined) => editor.change((now) => setSection(now, key, value), key),
   })
   return (
     <section className={styles['panel']} aria-label={t('dag.title')}>
@@ -74,11 +70,6 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
               />
             )}
           </FieldFrame>
-          <Checkbox
-            label={t('dag.edition', { edition: latestEdition })}
-            isSelected={given('edition') !== undefined}
-            onChange={(isOn) => fields.onChange('edition', isOn ? latestEdition : undefined)}
-          />
           <MetadataFields {...fields} />
           <ScheduleField faults={faults.get('schedule')} />
           {schedule !== undefined && (

@@ -5,7 +5,6 @@ export { moveOperators, placeOperators } from './place-operators.ts'
 export { removeOperators } from './remove-operators.ts'
 export { renameOperator, renamingFault } from './rename-operator.ts'
 export {
-  keepRunReferences,
   keepView,
   readKey,
   setAfter,

@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import { editionDefaults, usualSchedule } from '@celeriac/dag'
+import { usualSchedule } from '@celeriac/dag'
 import type { DagDocument, Point } from '../document.ts'
 import { isEqual, isObject, listIn, numberIn, objectIn, withKey } from '../json.ts'
 import { withData } from './change-dag.ts'
@@ -7,7 +7,6 @@ import { withData } from './change-dag.ts'
 /** These may stand at the top or below `dag`: they are changed where they are, and new ones come to the top. */
 type DocumentKey =
   | 'name'
-  | 'edition'
   | 'frames'
   | 'description'
   | 'owner'
@@ -23,9 +22,9 @@ type DocumentKey =
 export const readKey = ({ data }: DagDocument, key: DocumentKey): JsonValue | undefined =>
   data[key] ?? objectIn(data['dag'])[key] ?? undefined
 
-/** The edition and `frames` change what an operator does while its own text stays the same. */
+/** `frames` changes what an operator does while its own text stays the same. */
 export const hasSameDefaults = (one: DagDocument, other: DagDocument): boolean =>
-  (['edition', 'frames'] as const).every((key) => isEqual(readKey(one, key), readKey(other, key)))
+  isEqual(readKey(one, 'frames'), readKey(other, 'frames'))
 
 export function setKey(document: DagDocument, key: DocumentKey, value: JsonValue | undefined): DagDocument {
   const { data } = document
@@ -50,19 +49,6 @@ export function setSection(
     document,
     Object.fromEntries(entries.toSpliced(at < 0 ? entries.length : at, 0, [key, value])),
   )
-}
-
-const countRunReferences = ({ data }: DagDocument): number =>
-  JSON.stringify(data['dag'] ?? null).match(/\$\{\{\s*run\./g)?.length ?? 0
-
-/**
- * Without an edition, the server fills in `${{ run.… }}` only if the document has the key `parameters`. This adds an
- * empty one after a change that has brought such a reference, or has removed the key from under one.
- */
-export function keepRunReferences(before: DagDocument, after: DagDocument): DagDocument {
-  if (after.data['parameters'] != null || editionDefaults(readKey(after, 'edition')).isWorkflow) return after
-  const known = before.data['parameters'] == null ? countRunReferences(before) : 0
-  return countRunReferences(after) > known ? setSection(after, 'parameters', {}) : after
 }
 
 /** Undefined takes it out. */

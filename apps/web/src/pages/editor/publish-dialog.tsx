@@ -145,7 +145,6 @@ export function PublishDialog({ publishing, candidate, onNamed }: PublishDialogP
         ) : (
           <Fault error={publish.error} />
         )}
-        {plan.data?.outcome?.notice !== undefined && <Note tone="warn">{t('publish.noEdition')}</Note>}
         {isOutdated && <Note tone="warn">{t('publish.outdated', { version })}</Note>}
         {isTaken && <Note tone="warn">{t('publish.taken', { name, version })}</Note>}
         {newer !== null && (

@@ -1,6 +1,5 @@
 import type { DagView, ListedDagView } from '@celeriac/contracts/http'
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import { latestEdition } from '@celeriac/dag'
 import { api } from '../../api/client.ts'
 import { objectIn } from '../../document/json.ts'
 
@@ -22,7 +21,7 @@ export interface Saved extends Pick<
 }
 
 /** The first change writes the outline. */
-export const nothingSaved: Saved = { id: null, name: null, version: 0, text: `edition: ${latestEdition}\n` }
+export const nothingSaved: Saved = { id: null, name: null, version: 0, text: '' }
 
 export const savedOf = ({ id, name, version, source, document, ...dag }: DagView): Saved => ({
   id,

@@ -4,6 +4,7 @@ import {
   BellOff,
   CalendarClock,
   CalendarX,
+  FileDiff,
   Inbox,
   KeyRound,
   Layers,
@@ -120,5 +121,10 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
     }),
   },
   pending_approvals: { icon: UserCheck, tone: 'wait', next: () => ({ to: '/approvals' }) },
+  changed_source: {
+    icon: FileDiff,
+    tone: 'warn',
+    next: ({ subject }) => ({ to: '/dags/$dag', params: { dag: subject ?? '' } }),
+  },
   expiring_token: { icon: KeyRound, tone: 'warn', next: () => ({ to: '/admin', search: { tab: 'tokens' } }) },
 }

@@ -93,7 +93,7 @@ export function checkTriggerRules(
     problems.add({ code: 'invalid_value', message, path })
   }
   for (const { id, path } of withoutUpstream) {
-    const message = `${show(id)} has no upstream operator, so it runs in every run; list the operators whose failure should trigger it in depends_on`
-    problems.add({ code: 'ignored_key', message, path: [...path, 'trigger_rule'] })
+    const message = `${show(id)} has no upstream operator, so it would run in every run; list the operators whose failure should trigger it in depends_on`
+    problems.add({ code: 'invalid_value', message, path: [...path, 'trigger_rule'] })
   }
 }

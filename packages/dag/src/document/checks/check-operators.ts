@@ -18,6 +18,7 @@ import {
   readSensitivity,
   readSilence,
   refuseIdleSettings,
+  reportSetting,
 } from './operator-kinds.ts'
 import { readOperatorSettings } from './operator-settings.ts'
 import {
@@ -101,12 +102,10 @@ function checkOperator(
   const wait = work.wait ?? null
   // A limit that suits one piece of work would cut short an approval or a whole child run.
   const defaults = wait === null ? context.shape.operatorDefaults : null
-  const settings = readOperatorSettings(
-    withDefaults(details, defaults),
-    path,
-    problems,
-    wait?.kind === 'poll' ? pollRetries : null,
-  )
+  const completed = withDefaults(details, defaults)
+  if (wait === null && present(details, 'retry_delay') && !present(completed, 'retries'))
+    reportSetting('retry_delay', 'needs retries, such as retries: 2', site)
+  const settings = readOperatorSettings(completed, path, problems, wait?.kind === 'poll' ? pollRetries : null)
   refuseIdleSettings(kind, wait, site)
   const named = kind === 'algo_name' ? settings.executor : null
   if (named !== null && !context.executors.includes(named)) {
@@ -116,6 +115,8 @@ function checkOperator(
   }
   const executor = named ?? work.executor ?? ''
   const manifest = work.manifest ?? null
+  // `refuseIdleSettings` has reported the platform of the other kinds.
+  const isPlaced = kind === 'algo_name' || kind === 'task'
   const { skipsOnTimeout, allowsFailure } = readOutcomeSettings(site)
   // Written out field by field: a large document has thousands of operators, and spreading costs several times as much.
   return {
@@ -146,7 +147,7 @@ function checkOperator(
         ? defaults.resources
         : readResources(details, path, executor, problems),
     conf: readConf(details, path, executor, problems),
-    platform: readPlatform(details, path, executor, problems),
+    platform: isPlaced ? readPlatform(details, path, executor, problems) : null,
   }
 }
 
@@ -221,10 +222,7 @@ const isPoint = (value: unknown): boolean =>
   typeof value.x === 'number' &&
   typeof value.y === 'number'
 
-/**
- * The compute platform that an operator names. With any executor but `dc` the key is a warning and no error, since
- * documents may use it for purposes of their own.
- */
+/** The compute platform that an operator names. */
 function readPlatform(
   details: YamlMapping,
   path: DocumentPath,
@@ -235,7 +233,7 @@ function readPlatform(
   if (value === null || executor === '') return null
   const keyPath = [...path, 'platform']
   if (executor === 'dc') return checkSchema(platformNameSchema, value, keyPath, problems)
-  const message = `platform is ignored: it needs executor: dc, and this operator runs on ${executor}`
-  problems.add({ code: 'ignored_key', message, path: keyPath, atKey: true })
+  const message = `platform needs executor: dc, and this operator runs on ${executor}`
+  problems.add({ code: 'invalid_value', message, path: keyPath, atKey: true })
   return null
 }

@@ -8,7 +8,7 @@ import { type CheckedOperator, type OperatorKind, operatorKinds } from './operat
 import type { OperatorSite } from './operator-site.ts'
 
 /** An operator without a kind counts as an algorithm whose name is missing. */
-export function readKind({ details, path, problems, context }: OperatorSite): OperatorKind {
+export function readKind({ details, path, problems }: OperatorSite): OperatorKind {
   let kind: OperatorKind | undefined
   for (const other of operatorKinds) {
     if (present(details, other) === undefined) continue
@@ -16,9 +16,7 @@ export function readKind({ details, path, problems, context }: OperatorSite): Op
     // The reader of tasks reports an `algo_name` beside `task`.
     if (other === kind || other === 'algo_name') continue
     const message = `an operator has ${kind} or ${other}, not both; make the ${other} an operator of its own, and order the two with depends_on`
-    const at = { path: [...path, other], atKey: true }
-    if (isStrict(context)) problems.add({ code: 'invalid_value', message, ...at })
-    else problems.add({ code: 'ignored_key', message: `${other} is ignored: ${message}`, ...at })
+    problems.add({ code: 'invalid_value', message, path: [...path, other], atKey: true })
   }
   return kind ?? 'algo_name'
 }
@@ -35,6 +33,7 @@ function idleSettings(kind: Exclude<OperatorKind, 'algo_name'>, wait: PlanWait |
     args: kind === 'command' ? 'write them under command' : 'only a task has them',
     kwargs: 'only a task has them',
     queue: 'only a task has one',
+    broker: 'only a task has one',
     cache: 'it happens in every run',
   }
   const onWorker = {
@@ -51,6 +50,7 @@ function idleSettings(kind: Exclude<OperatorKind, 'algo_name'>, wait: PlanWait |
   const idle = {
     ...inEngine,
     pool: noWorker,
+    priority: noWorker,
     retries: 'it is never retried',
     retry_delay: 'it is never retried',
   }
@@ -66,12 +66,6 @@ function idleSettings(kind: Exclude<OperatorKind, 'algo_name'>, wait: PlanWait |
 export function refuseIdleSettings(kind: OperatorKind, wait: PlanWait | null, site: OperatorSite): void {
   if (kind === 'algo_name') return
   const { details, path, problems } = site
-  if (kind !== 'task' && present(details, 'broker') !== undefined)
-    problems.add({
-      code: 'unknown_key',
-      message: 'broker is ignored: only a task has one',
-      path: [...path, 'broker'],
-    })
   for (const [key, reason] of Object.entries(idleSettings(kind, wait))) {
     const node = present(details, key)
     // The console writes empty params for every operator, and a shared YAML anchor may turn things off.
@@ -88,37 +82,24 @@ const isOffValue = (key: string, value: JsonValue | undefined): boolean =>
     ? value !== 'skip'
     : value === undefined || value === 0 || yaml11Value(value, ['boolean']) === false
 
-/** A fault of a setting is only a warning unless the document `usesWorkflowSyntax`: it may be registered already. */
-const isStrict = ({ scope }: OperatorSite['context']): boolean => (scope?.late ?? null) !== null
-
-export function reportSetting(key: string, fault: string, { path, context, problems }: OperatorSite): void {
-  const isError = isStrict(context)
-  const message = isError ? `${key} ${fault}` : `${key} is ignored: it ${fault}`
-  problems.add({ code: isError ? 'invalid_value' : 'ignored_key', message, path: [...path, key] })
+export function reportSetting(key: string, fault: string, { path, problems }: OperatorSite): void {
+  problems.add({ code: 'invalid_value', message: `${key} ${fault}`, path: [...path, key] })
 }
 
-/** A fault is only a warning, because registered documents may use the key for purposes of their own. */
-export function readMaterialize(kind: OperatorKind, { details, path, problems }: OperatorSite): boolean {
-  const node = present(details, 'materialize')
-  if (node === undefined) return false
-  const value = yaml11Value(node.value, ['boolean'])
+export function readMaterialize(kind: OperatorKind, site: OperatorSite): boolean {
+  const value = yaml11Value(present(site.details, 'materialize')?.value ?? false, ['boolean'])
   if (value === false || (value === true && kind === 'algo_name')) return value
   const fault =
-    value === true ? 'only an algorithm writes tables' : `it must be true or false; got ${show(value)}`
-  const message = `materialize is ignored: ${fault}`
-  problems.add({ code: 'ignored_key', message, path: [...path, 'materialize'], atKey: true })
+    value === true ? 'needs an algorithm that writes tables' : `must be true or false; got ${show(value)}`
+  reportSetting('materialize', fault, site)
   return false
 }
 
-/** An invalid value is only a warning, as for `materialize`. It counts as true, so that a typo reveals nothing. */
-export function readSensitivity({ details, path, problems }: OperatorSite): CheckedOperator['sensitivity'] {
-  const value = yaml11Value(present(details, 'sensitive')?.value ?? false, ['boolean'])
+export function readSensitivity(site: OperatorSite): CheckedOperator['sensitivity'] {
+  const value = yaml11Value(present(site.details, 'sensitive')?.value ?? false, ['boolean'])
   if (value === false) return null
   if (value === 'inputs') return value
-  if (value !== true) {
-    const message = `sensitive must be true, false or inputs; got ${show(value)}, which counts as true`
-    problems.add({ code: 'ignored_key', message, path: [...path, 'sensitive'] })
-  }
+  if (value !== true) reportSetting('sensitive', `must be true, false or inputs; got ${show(value)}`, site)
   return 'all'
 }
 
@@ -131,18 +112,17 @@ export function readLock(executor: string, site: OperatorSite): string | null {
   const fault = isName
     ? 'needs an operator that runs on a local worker, such as a command; to limit this one, use a pool'
     : `must be a name of ${poolNameRule}; got ${show(name)}`
-  if (typeof name !== 'string') reportSetting('lock', fault, site)
-  else site.problems.add({ code: 'invalid_value', message: `lock ${fault}`, path: [...site.path, 'lock'] })
+  reportSetting('lock', fault, site)
   return null
 }
 
-/** Reads one code of a verdict, or a list of them. Anything else is only a warning, as for `materialize`. */
+/** Reads one code of a verdict, or a list of them. */
 export function readSilence({ details, path, problems }: OperatorSite): string[] {
   return [present(details, 'silence')?.value ?? []].flat().flatMap((code) => {
     if (typeof code === 'string' && isVerdict(code)) return code
-    const message = `${show(code)} is ignored: silence takes the codes of verdicts, such as input_unchanged; silence a warning at the top of the document`
+    const message = `${show(code)} is not the code of a verdict, such as input_unchanged; silence a warning at the top of the document`
     const suggestion = typeof code === 'string' ? problems.nearest(code, Object.keys(verdicts)) : undefined
-    problems.add({ code: 'ignored_key', message, path: [...path, 'silence'], suggestion })
+    problems.add({ code: 'invalid_value', message, path: [...path, 'silence'], suggestion })
     return []
   })
 }

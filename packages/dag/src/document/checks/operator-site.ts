@@ -16,8 +16,7 @@ export interface OperatorContext {
   readonly algorithms: AlgorithmCatalog
   readonly executors: readonly string[]
   readonly limits: DagLimits
-  /** Null when the document can hold no template, which spares the search for them. */
-  readonly scope: ParameterScope | null
+  readonly scope: ParameterScope
   readonly validatorOf: (manifest: AlgorithmManifest) => ParamsValidator
   readonly notifyTargets: readonly string[] | undefined
   readonly shape: DagShape
@@ -42,7 +41,7 @@ export function templatesIn(
   source: TemplateSource,
   { context: { scope }, reader, problems }: OperatorSite,
 ): readonly Template[] | null {
-  const templates = scope === null ? [] : findTemplates(source, { scope, reader, problems })
+  const templates = findTemplates(source, { scope, reader, problems })
   return templates.length === 0 ? null : templates
 }
 

@@ -17,11 +17,11 @@ import { asMapping } from '../read-shape.ts'
 import { present, type YamlMapping } from '../yaml/yaml-tree.ts'
 import { checkParams } from './check-params.ts'
 import { type OperatorContext, type OperatorSite, type OperatorWork, templatesIn } from './operator-site.ts'
-import { warnOfTaskKeys } from './read-plain-task.ts'
+import { refuseTaskKeys } from './read-plain-task.ts'
 
 export function readAlgorithm(site: OperatorSite): OperatorWork {
   const { details, path, context, problems } = site
-  warnOfTaskKeys(details, path, problems)
+  refuseTaskKeys(details, path, problems)
   const algoName = readAlgoName(details, path, problems)
   const manifest = algoName === null ? null : findAlgorithm(algoName, path, context, problems)
   const written = readParamsAt('params', site)
@@ -117,7 +117,7 @@ function applyAlgorithm(
         site.problems.add({ code: 'invalid_value', message, path: locate([key]) })
       }
   const plain = validatorOf(manifest)
-  const validator = templates === null || scope === null ? plain : templateValidator(plain, templates, scope)
+  const validator = templates === null ? plain : templateValidator(plain, templates, scope)
   const params = checkParams(written, { name, manifest, validator, algorithms }, locate, site.problems)
   return { algoName: name, manifest, executor, params, templates }
 }

@@ -6,10 +6,7 @@ import type { YamlMapping } from '../yaml/yaml-tree.ts'
 const mostProperties = 100
 const longestText = 1_000
 
-/**
- * Reads an operator's Spark properties, sorted by name, or returns null if it has none. Every fault is a warning, because
- * documents are in use that have anything under this key. The worker decides which properties are allowed.
- */
+/** Reads an operator's Spark properties, sorted by name, or returns null if it has none. The worker decides which are allowed. */
 export function readConf(
   details: YamlMapping,
   operatorPath: DocumentPath,
@@ -19,14 +16,16 @@ export function readConf(
   const node = details.entries.get('conf')?.node
   if (node === undefined || node.value === null) return null
   const path = [...operatorPath, 'conf']
-  const ignore = (at: DocumentPath, why: string): null => {
-    const message = `${String(at.at(-1)).slice(0, 80)} is ignored: ${why}`
-    problems.add({ code: 'ignored_key', message, path: at, atKey: true })
+  const refuse = (at: DocumentPath, why: string): null => {
+    const message = `${String(at.at(-1)).slice(0, 80)}: ${why}`
+    problems.add({ code: 'invalid_value', message, path: at, atKey: true })
     return null
   }
-  if (executor !== 'dc') return ignore(path, 'it holds Spark properties, and needs executor: dc')
+  // An unknown algorithm has no executor, and has been reported.
+  if (executor === '') return null
+  if (executor !== 'dc') return refuse(path, 'it holds Spark properties, and needs executor: dc')
   if (node.kind !== 'mapping' || node.entries.size > mostProperties)
-    return ignore(
+    return refuse(
       path,
       `it must be a mapping of at most ${mostProperties} properties, such as { spark.sql.shuffle.partitions: 64 }`,
     )
@@ -34,12 +33,12 @@ export function readConf(
   for (const name of [...node.entries.keys()].toSorted()) {
     const value = node.value[name] ?? null
     if (typeof value === 'object') {
-      ignore([...path, name], `it must be a text, a number or a boolean; got ${show(value)}`)
+      refuse([...path, name], `it must be a text, a number or a boolean; got ${show(value)}`)
       continue
     }
     const fault = findFault(name, String(value))
     if (fault === null) conf[name] = String(value)
-    else ignore([...path, name], fault)
+    else refuse([...path, name], fault)
   }
   return Object.keys(conf).length === 0 ? null : conf
 }

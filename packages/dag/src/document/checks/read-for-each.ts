@@ -79,7 +79,7 @@ function referenceFault(
   const [only] = template?.path.length === 1 ? template.parts : []
   if (typeof only !== 'object' || template?.parts.length !== 1)
     return `must be a list such as [a, b], or one reference to a list such as '\${{ parameters.shops }}'; got ${show(list)}`
-  const type = isLateReference(only) ? undefined : scope?.find(only)?.type
+  const type = isLateReference(only) ? undefined : scope.find(only)?.type
   if (type === undefined) return null
   if (type !== 'list') return `needs a list, but ${referenceName(only)} has the type ${type}`
   const field = itemUses.find(({ name }) => name !== '')

@@ -48,19 +48,18 @@ export function readPlainTask(
   const task = { name, args: args.value as readonly JsonValue[], kwargs: kwargs.value as JsonObject, queue }
   const broker = present(details, 'broker')?.value
   if (broker === 'tasks') return { ...task, broker }
-  // Only a warning, because released documents may have a key of this name. The value may be a URL with a password.
-  const message =
-    'broker can only be tasks, which means CELERIAC_TASK_BROKER_URL; this value is kept and ignored'
-  if (broker !== undefined) problems.add({ code: 'unknown_key', message, path: [...path, 'broker'] })
+  // The message does not repeat the value, which may be a URL with a password.
+  const message = 'broker can only be tasks, which means CELERIAC_TASK_BROKER_URL'
+  if (broker !== undefined) problems.add({ code: 'invalid_value', message, path: [...path, 'broker'] })
   return task
 }
 
-/** Warns of what belongs to a task, on an operator that is an algorithm. */
-export function warnOfTaskKeys(details: YamlMapping, path: DocumentPath, problems: ProblemList): void {
+/** Refuses what belongs to a task, on an operator that is an algorithm. */
+export function refuseTaskKeys(details: YamlMapping, path: DocumentPath, problems: ProblemList): void {
   for (const key of ['args', 'kwargs', 'queue', 'broker']) {
     if (present(details, key) === undefined) continue
-    const message = `${key} only applies to an operator with the key task; it is kept and ignored`
-    problems.add({ code: 'unknown_key', message, path: [...path, key], atKey: true })
+    const message = `${key} only applies to an operator with the key task; an algorithm takes params`
+    problems.add({ code: 'invalid_value', message, path: [...path, key], atKey: true })
   }
 }
 

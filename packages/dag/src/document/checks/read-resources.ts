@@ -18,10 +18,7 @@ import { present, type YamlMapping, type YamlNode } from '../yaml/yaml-tree.ts'
 const resourceKeys: KnownKeys = { used: ['cpu', 'memory', 'gpu', 'labels'] }
 const labelsForm = `a mapping such as { disk: ssd } or a list such as [ssd], of at most ${mostLabels} names and values with ${labelForm}`
 
-/**
- * Reads what an operator asks of its worker or compute platform, or returns null if it asks nothing. Every fault is a
- * warning, because documents are in use that have anything under this key.
- */
+/** Reads what an operator asks of its worker or compute platform, or returns null if it asks nothing. */
 export function readResources(
   details: YamlMapping,
   operatorPath: DocumentPath,
@@ -31,22 +28,22 @@ export function readResources(
   const node = details.entries.get('resources')?.node
   if (node === undefined || node.value === null) return null
   const path = [...operatorPath, 'resources']
-  const ignore = (at: DocumentPath, why: string): null => {
-    problems.add({ code: 'ignored_key', message: `${at.at(-1)} is ignored: ${why}`, path: at, atKey: true })
+  const refuse = (at: DocumentPath, fault: string): null => {
+    problems.add({ code: 'invalid_value', message: `${at.at(-1)} ${fault}`, path: at, atKey: true })
     return null
   }
   if (executor === plainTaskExecutor)
-    return ignore(path, 'a task goes to the workers of its queue; set queue')
+    return refuse(path, 'cannot place a task, which goes to the workers of its queue; set queue')
   if (node.kind !== 'mapping')
-    return ignore(path, `it must be a mapping such as { cpu: 2, memory: 8GiB }, got ${show(node.value)}`)
+    return refuse(path, `must be a mapping such as { cpu: 2, memory: 8GiB }, got ${show(node.value)}`)
   checkKeys(node, path, resourceKeys, problems)
   const read = <T>(key: string, form: string, parse: (value: YamlNode['value']) => T | null): T | null => {
     const value = node.entries.get(key)?.node.value ?? null
     if (value === null) return null
-    return parse(value) ?? ignore([...path, key], `it must be ${form}; got ${show(value)}`)
+    return parse(value) ?? refuse([...path, key], `must be ${form}; got ${show(value)}`)
   }
   if (executor === 'dc' && present(node, 'labels'))
-    ignore([...path, 'labels'], 'a dc job runs on its platform, not on a worker; set platform')
+    refuse([...path, 'labels'], 'cannot place a dc job, which runs on its platform; set platform')
   const resources = {
     milliCpu: read('cpu', cpuForm, milliCpuOf) ?? 0,
     memoryMib: read('memory', memoryForm, memoryMibOf) ?? 0,

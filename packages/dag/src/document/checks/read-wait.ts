@@ -117,7 +117,7 @@ function mayBeTime(
   templates: readonly Template[],
   { context: { scope } }: OperatorSite,
 ): boolean {
-  if (typeof until !== 'string' || scope === null) return false
+  if (typeof until !== 'string') return false
   const types = templates.flatMap(placeholdersOf).map((reference) => scope.find(reference)?.type)
   if (types.some((type) => type !== 'date' && type !== 'datetime')) return true
   const { params } = fillTemplates({ params: { until } }, templates, (reference) =>

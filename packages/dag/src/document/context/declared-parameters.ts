@@ -4,7 +4,6 @@ import {
   partOf,
   runTimeTypes,
   type Exact,
-  type JsonValue,
   type Parameter,
   type ParameterType,
   type RunTimes,
@@ -50,12 +49,6 @@ const declarationSchema = z.strictObject({
   minimum: z.number().exactOptional(),
   maximum: z.number().exactOptional(),
 })
-
-/** Whether an entry has the form of a declaration, sound or not. Any other could be a plain note of its author. */
-export function isSpelledOut(written: JsonValue): boolean {
-  if (typeof written !== 'object' || written === null || Array.isArray(written)) return false
-  return Object.keys(written).length === 0 || ['type', 'default', 'enum'].some((key) => key in written)
-}
 
 /** Reads one entry of `parameters`: a mapping, or a default alone, which then gives the type. */
 export function readDeclaration(

@@ -1,5 +1,7 @@
 /** Finds references that are spelled as in Airflow, Argo, Tekton or GitHub Actions. Such text would silently be data. */
+import { nearestName } from '../../names/nearest-name.ts'
 import type { TemplateSite } from './parameter-scope.ts'
+import { parseReference } from './references.ts'
 
 /** Airflow's template variables, and the closest value of a run. */
 const airflowNames = new Map([
@@ -36,11 +38,14 @@ export function intendedReference(text: string, { scope, reader }: TemplateSite)
   const item = isDoubled && reader.itemFault === null ? itemName.exec(inner) : null
   if (item !== null) return `\${{ item${item[1] ?? ''} }}`
   const upstream = isDoubled ? upstreamName.exec(inner) : null
-  if (upstream !== null && scope.late !== null) return `\${{ operators.${upstream[1]}.${upstream[2]} }}`
+  if (upstream !== null) return `\${{ operators.${upstream[1]}.${upstream[2]} }}`
   const parameter = parameterName.exec(inner)?.[1]
   // Single braces are common in JSON, shell commands and format strings, so there the name must be a known one.
   if (parameter !== undefined && (isDoubled || scope.declares(parameter)))
     return `\${{ parameters.${parameter} }}`
+  const [, word = '', member] = /^\$\{\{\s*(\w+)\.([\w.]+)\s*\}\}$/.exec(text) ?? []
+  const meant = nearestName(word, ['parameters', 'run'])
+  if (member !== undefined && meant !== undefined) return `\${{ ${meant}.${member} }}`
   const [, area, name = ''] = /^(runs?\.)?(dag_run\.run_id|\w+)/i.exec(inner) ?? []
   const isKnownTime = scope.find({ scope: 'run', name }) !== null
   if (area !== undefined && isKnownTime) return `\${{ run.${name} }}`
@@ -50,13 +55,26 @@ export function intendedReference(text: string, { scope, reader }: TemplateSite)
   return time === undefined ? null : `\${{ run.${time} }}`
 }
 
-export function warnOfNearMisses(text: string, site: TemplateSite): void {
+export function reportNearMisses(text: string, site: TemplateSite): void {
   const { problems, path } = site
   for (const written of new Set(text.match(lookalike))) {
     if (problems.isFull) return
     const suggestion = intendedReference(written, site)
     if (suggestion === null) continue
-    const ofProject = /^\$\{\{\s*vars\./.test(written)
+    const isVariable = /^\$\{\{\s*vars\./.test(written)
+    const reference = parseReference(suggestion)
+    // Other braces may be meant for another program, such as dbt. Ours, around a value that the run has, are a misspelling.
+    if (
+      written.startsWith('${{') &&
+      !isVariable &&
+      reference !== null &&
+      site.scope.find(reference) !== null
+    ) {
+      const message = `${written} is not a reference; did you mean ${suggestion}?`
+      problems.add({ code: 'invalid_value', message, path, suggestion })
+      continue
+    }
+    const ofProject = isVariable
       ? ' A variable is filled in only by the command line, for a file in a project.'
       : ''
     const message = `${written} is not a reference and is left as written; did you mean ${suggestion}?${ofProject}`

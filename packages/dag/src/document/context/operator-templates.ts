@@ -6,10 +6,9 @@ import { aliasesOf, canonicalParamName, nestedAlgorithm } from '../../manifest/p
 import { pythonStepAlgorithm } from '../../steps/python-step.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import { bodyLanguageOf, readMediaType } from './body-places.ts'
-import { mayHoldReference, warnOfNearMisses } from './near-misses.ts'
+import { mayHoldReference, reportNearMisses } from './near-misses.ts'
 import type { TemplateSite } from './parameter-scope.ts'
-import { type Language, languageOf, leftAsWritten, readTemplate } from './read-template.ts'
-import { earlyBraces, lateBraces } from './references.ts'
+import { type Language, languageOf, readTemplate } from './read-template.ts'
 
 /** Whether the algorithm's parameter `model` is resolved when a run starts. */
 export const pinsModel = (algoName: string | null): boolean =>
@@ -91,16 +90,8 @@ function readText(
   const declared = languageOf(below(schemas, 0)) === 'text' ? languageOf(schemas) : 'code'
   const language = isProse === true ? 'prose' : declared
   // Code has braces of its own, and takes no references.
-  if (language !== 'code') warnOfNearMisses(text, site)
+  if (language !== 'code') reportNearMisses(text, site)
   if (!text.includes('${{')) return null
-  if (!scope.hasTemplates) {
-    if (earlyBraces.test(text))
-      warn(
-        '${{ … }} is left as written, because it refers to nothing that the document declares; to substitute it, declare it under the top-level parameters key (edition: 2027 is enough for the times of the run)',
-      )
-    else if (language !== 'code' && lateBraces.test(text)) warn(leftAsWritten(text))
-    return null
-  }
   const params = isMapping(values['params']) ? values['params'] : {}
   if (manifest?.algo_name === 'algo_local_http' && steps.length === 1 && steps[0] === 'body')
     return { language, parts: readBody(text, readMediaType(params['headers']), site) }

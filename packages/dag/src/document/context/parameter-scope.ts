@@ -22,12 +22,11 @@ import {
   type Declaration,
   type DeclarationFault,
   isRunTime,
-  isSpelledOut,
   readDeclaration,
   type ValueTerms,
 } from './declared-parameters.ts'
 import { LateScope, type Reader } from './late-scope.ts'
-import { earlyBraces, holdsReference, lateBraces } from './references.ts'
+import { earlyBraces, lateBraces } from './references.ts'
 import { exactOf, formOf } from '../yaml/node-form.ts'
 
 type KnownValue = Declaration & Pick<ValueTerms, 'isDigits'>
@@ -44,50 +43,28 @@ function splitPart(name: string): readonly [whole: string, part?: string] {
   return dot < 0 ? [name] : [name.slice(0, dot), name.slice(dot + 1)]
 }
 
-/**
- * The values that a document may refer to, and which of them it does refer to. Documents may hold anything under a key
- * that they make no use of, so a faulty declaration is an error only where something refers to it.
- */
+/** The values that a document may refer to, and which of them it does refer to. */
 export class ParameterScope {
-  /**
-   * Documents are in use that keep notes under `parameters`, and braces for their own tasks to read. So `${{ … }}` is plain
-   * text unless that mapping is empty or spells out a declaration, or one of the document's references leads somewhere.
-   */
-  readonly hasTemplates: boolean
-  /** Null unless the document `usesWorkflowSyntax`, which also turns templates on. */
-  readonly late: LateScope | null
-  readonly #isMapping: boolean
+  readonly late: LateScope
   readonly #declared = new Map<string, Declaration | DeclarationFault>()
   readonly #used = new Set<string>()
   readonly #path: DocumentPath
   readonly #problems: ProblemList
 
-  constructor(
-    { parameters: setting, listed }: DagShape,
-    document: JsonValue,
-    isWorkflow: boolean,
-    problems: ProblemList,
-  ) {
-    this.late = isWorkflow ? new LateScope(listed.keys(), problems) : null
+  constructor({ parameters: setting, listed }: DagShape, problems: ProblemList) {
+    this.late = new LateScope(listed.keys(), problems)
     this.#problems = problems
     this.#path = setting?.path ?? []
     const entries = setting?.node.kind === 'mapping' ? setting.node.entries : null
-    this.#isMapping = entries !== null
     let characters = 0
     for (const [name, { node }] of entries ?? []) {
       const read = this.#declared.size < maxParameters ? readDeclaration(name, exactOf(node)) : tooMuch
       if ('default' in read) characters += JSON.stringify({ [name]: read.default }).length
       this.#declared.set(name, characters > maxValueCharacters ? tooMuch : read)
     }
-    this.hasTemplates =
-      isWorkflow ||
-      (entries !== null &&
-        (entries.size === 0 ||
-          [...entries.values()].some(({ node }) => isSpelledOut(node.value)) ||
-          holdsReference(document, (reference) => this.find(reference) !== null)))
     if (setting === undefined || entries !== null) return
-    const message = 'parameters is ignored: it must be a mapping such as { day: { type: date } }'
-    problems.add({ code: 'ignored_key', message, path: setting.path, atKey: true })
+    const message = 'parameters must be a mapping such as { day: { type: date } }'
+    problems.add({ code: 'wrong_type', message, path: setting.path })
   }
 
   declares(name: string): boolean {
@@ -96,7 +73,7 @@ export class ParameterScope {
 
   /** Whether the text holds the start of a reference, sound or not. */
   opensReference(text: string): boolean {
-    return earlyBraces.test(text) || (this.late !== null && lateBraces.test(text))
+    return earlyBraces.test(text) || lateBraces.test(text)
   }
 
   /** Returns null if the reference leads to nothing, to a faulty declaration, or to a value that is known only later. */
@@ -147,9 +124,9 @@ export class ParameterScope {
       const isUsed = this.#used.has(`parameters.${name}`)
       if (!('fault' in found))
         return [{ ...found, isRequired: isUsed && (found.default ?? found.defaultFrom) === undefined }]
-      const message = `parameter ${show(name)}${isUsed ? '' : ' is ignored'}: ${found.fault}`
+      const message = `parameter ${show(name)}: ${found.fault}`
       this.#problems.add({
-        code: isUsed ? 'invalid_value' : 'ignored_key',
+        code: 'invalid_value',
         message,
         path: [...this.#path, name, ...found.path],
       })
@@ -160,7 +137,7 @@ export class ParameterScope {
       const message = `the schedule has no value for ${name}; give the parameter a default, or write parameters: { ${name}: … } under schedule`
       this.#problems.add({ code: 'missing_parameter', message, path: schedule.path, atKey: true })
     }
-    return this.#isMapping || this.late !== null || this.#used.size > 0 ? { parameters, scheduleValues } : {}
+    return { parameters, scheduleValues }
   }
 
   #refusePart(name: string, { type }: Declaration, part: string, path: DocumentPath): void {

@@ -4,7 +4,7 @@ import { missingValueFault } from '../checks/implied-edges.ts'
 import type { CheckedOperator } from '../checks/operator.ts'
 import { conditionTokens, operatorNamedBy, piecesOf, withoutOperatorsScope } from './condition-names.ts'
 import { findSyntaxError } from './condition-syntax.ts'
-import { warnOfNearMisses } from './near-misses.ts'
+import { reportNearMisses } from './near-misses.ts'
 import type { TemplateSite } from './parameter-scope.ts'
 import { readTemplate } from './read-template.ts'
 import { referenceTo } from './references.ts'
@@ -30,7 +30,7 @@ export function readCondition(text: string, site: ConditionSite): Condition {
   if (!isBalanced) refuse('when has an unmatched quote or parenthesis')
   const syntaxError = isBalanced ? findSyntaxError(conditionTokens(text)) : null
   if (syntaxError !== null) refuse(`when is not a valid expression: ${syntaxError}`)
-  warnOfNearMisses(expression, site)
+  reportNearMisses(expression, site)
   const references: PlanCondition['references'][number][] = []
   const sources = new Set<CheckedOperator>()
   for (const name of names) {

@@ -12,7 +12,7 @@ import { type BodyLanguage, placesInBody } from './body-places.ts'
 import type { ValueTerms } from './declared-parameters.ts'
 import { intendedReference } from './near-misses.ts'
 import type { TemplateSite } from './parameter-scope.ts'
-import { braces, lateBraces, parseReference, suggestShift } from './references.ts'
+import { braces, parseReference, suggestShift } from './references.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 import { placesInText } from './text-places.ts'
 
@@ -121,9 +121,11 @@ function split(
   const parts = text.split(braces).map((piece, index): string | Placeholder => {
     const isBraced = index % 2 === 1
     if (!scope.opensReference(piece)) {
-      // A near miss has had a warning with the right spelling.
-      if (isBraced && intendedReference(piece, site) === null)
-        problems.add({ code: 'plain_braces', message: leftAsWritten(piece), path })
+      // A near miss has been reported with the right spelling.
+      if (isBraced && intendedReference(piece, site) === null) {
+        const message = `${show(piece)} is left as written; a reference begins with parameters. or run.`
+        problems.add({ code: 'plain_braces', message, path })
+      }
       return piece
     }
     if (isBraced && piece.startsWith('$$')) return piece.slice(1)
@@ -148,17 +150,9 @@ function split(
   return joined(parts)
 }
 
-/** For braces that are no reference in this document. */
-export function leftAsWritten(text: string): string {
-  const why = lateBraces.test(text)
-    ? 'item needs a for_each, and operators.ID.NAME the id of an operator'
-    : 'a reference begins with parameters. or run.'
-  return `${show(text)} is left as written; ${why}`
-}
-
 function lookUp(written: Reference, { scope, reader, path }: TemplateSite): [Reference, ValueTerms | null] {
   if (!isLateReference(written)) return [written, scope.use(written, path)]
-  const reference = scope.late?.use(written, reader, path) ?? null
+  const reference = scope.late.use(written, reader, path)
   return reference === null ? [written, null] : [reference, { name: written.name, type: 'any' }]
 }
 

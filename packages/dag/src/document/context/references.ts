@@ -29,18 +29,10 @@ export function referenceTo(scope: Reference['scope'], name: string): Reference 
   return dot < 0 ? { scope, name } : { scope, name, part: name.slice(dot + 1) }
 }
 
-/** Whether any text within the value holds such a reference. */
-export function holdsReference(
-  value: JsonValue,
-  isWanted: (reference: Reference, isEscaped: boolean) => boolean,
-): boolean {
-  if (typeof value === 'object' && value !== null)
-    return Object.values(value).some((item) => holdsReference(item, isWanted))
-  if (typeof value !== 'string' || !value.includes('${{')) return false
-  return value.split(braces).some((piece) => {
-    const reference = parseReference(piece.replace('$$', '$'))
-    return reference !== null && isWanted(reference, piece.startsWith('$$'))
-  })
+/** The references in all texts within the value, without the escaped ones. */
+export function listReferences(value: JsonValue): Reference[] {
+  if (typeof value === 'object' && value !== null) return Object.values(value).flatMap(listReferences)
+  return typeof value === 'string' ? value.split(braces).flatMap((piece) => parseReference(piece) ?? []) : []
 }
 
 type Ids = Pick<ReadonlySet<string>, 'has'>

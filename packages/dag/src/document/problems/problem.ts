@@ -34,21 +34,18 @@ export const problemCodes = {
   // The shape
   missing_key: error('A required key of the document is missing.'),
   wrong_type: error('A value has the wrong type.'),
-  invalid_value: error('A value is outside the allowed range or set.'),
-  unknown_key: warning('An unknown key. It is kept in the document.'),
-  ignored_key: warning(
-    'A key that has no effect with this value or in this place. It is kept in the document.',
-  ),
+  invalid_value: error('A value is outside the allowed range or set, or a setting cannot take effect.'),
+  unknown_key: error('An unknown key. Begin your own keys with `x-`.'),
   unsupported_feature: error(
     'A feature that this version does not have; ignoring it would change what runs.',
   ),
   plain_braces: warning(
-    'A string contains `${{ … }}` that does not refer to a value of the run. It is left as written.',
+    'A string has braces that are no reference, such as `{{ ds }}`. It is left as written.',
   ),
   unencoded_reference: warning(
     'An HTTP body holds a reference, and Celeriac cannot encode values for its content type.',
   ),
-  unusable_notification: warning('A part of notify cannot be read, or names a target that does not exist.'),
+  unusable_notification: warning('notify names a target that does not exist yet.'),
   surprising_skip: warning('A setting can skip an operator that is probably meant to run.'),
   shared_last_value: warning('The DAG has a `last_value`, and its runs may overlap.'),
   fixed_time_zone: warning('The time zone of the schedule, such as EST, has no daylight saving time.'),

@@ -2,11 +2,9 @@ import { readCallers } from '@celeriac/core'
 import type { ProblemList } from '../problems/problem-list.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
 
-/** Another shape is only a warning, because registered documents may have any. It lets no other team call the DAG. */
 export function checkCallers(document: YamlMapping, problems: ProblemList): void {
   const value = document.entries.get('callers')?.node.value ?? []
   if ((Array.isArray(value) && value.length === 0) || readCallers(value) !== null) return
-  const message =
-    'callers must list teams, as in [growth] or { teams: [growth], dags: [weekly] }; no other team can call this DAG'
-  problems.add({ code: 'ignored_key', message, path: ['callers'], atKey: true })
+  const message = 'callers must list teams, as in [growth] or { teams: [growth], dags: [weekly] }'
+  problems.add({ code: 'invalid_value', message, path: ['callers'], atKey: true })
 }

@@ -24,15 +24,12 @@ export function findSetting(
   problems: ProblemList,
 ): DagSetting | undefined {
   const [first, second] = listSettings(key, document, dag)
-  if (second !== undefined && (key === 'schedule' || second.node.value !== first?.node.value)) {
-    const message = `the document has two ${key.replace(/s?$/, 's')}, at the top and under dag; keep one`
-    // Registered documents may have `cache` in both places, and must stay valid.
-    problems.add({
-      code: key === 'cache' ? 'ignored_key' : 'duplicate_key',
-      message,
-      path: second.path,
-      atKey: true,
-    })
+  if (
+    second !== undefined &&
+    (key === 'schedule' || JSON.stringify(second.node.value) !== JSON.stringify(first?.node.value))
+  ) {
+    const message = `the document has ${key} twice, at the top and under dag; keep one`
+    problems.add({ code: 'duplicate_key', message, path: second.path, atKey: true })
   }
   return first
 }

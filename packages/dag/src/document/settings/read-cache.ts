@@ -7,13 +7,12 @@ import type { ProblemList } from '../problems/problem-list.ts'
 import type { YamlEntry } from '../yaml/yaml-tree.ts'
 import { yaml11Value } from '../../values/yaml11-values.ts'
 
-/** Another value than true or false is only a warning, because registered documents may have any. It turns the cache off. */
 export function readCache(setting: DagSetting | undefined, problems: ProblemList): boolean {
   if (setting === undefined) return false
   const value = yaml11Value(setting.node.value, ['boolean'])
   if (typeof value === 'boolean') return value
-  const message = `cache must be true or false, got ${show(value)}; the cache is not used`
-  problems.add({ code: 'ignored_key', message, path: setting.path, atKey: true })
+  const message = `cache must be true or false, got ${show(value)}`
+  problems.add({ code: 'invalid_value', message, path: setting.path })
   return false
 }
 
@@ -42,8 +41,8 @@ export function cachedOperators(
     const obstacle = obstacleOf(operator)
     if (obstacle === null) cached.add(operator)
     else if (operator.kind === 'algo_name' || operator.kind === 'task') {
-      const message = `cache is ignored: ${obstacle}, so this operator always runs`
-      problems.add({ code: 'ignored_key', message, path, atKey: true })
+      const message = `cache cannot be used here, because ${obstacle}; remove it`
+      problems.add({ code: 'invalid_value', message, path, atKey: true })
     }
   }
   return cached

@@ -1,4 +1,4 @@
-/** Reads what a DAG is for and who looks after it. Faults are warnings, because released documents may hold anything here. */
+/** Reads what a DAG is for and who looks after it. */
 import { isMapping, type JsonObject, type JsonValue } from '@celeriac/core'
 import { show } from '../../values/show-value.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
@@ -36,22 +36,23 @@ const listTags = (value: JsonValue): readonly JsonValue[] =>
 const trimmed = (value: JsonValue): string | null =>
   typeof value === 'object' ? null : String(value).trim() || null
 
+/** Without `problems`, as for a stored document, an invalid value counts as absent. */
 export function metadataOf(document: JsonObject, problems?: ProblemList): DagMetadata {
   const read = (key: keyof DagMetadata): JsonValue => {
     let found: JsonValue = null
     for (const holder of [document, document['dag']]) {
       const value = isMapping(holder) ? (holder[key] ?? null) : null
-      if (value === null) continue
+      if (value === null || JSON.stringify(value) === JSON.stringify(found)) continue
       if (found === null && rules[key].fits(value)) {
         found = value
         continue
       }
-      const why =
+      const message =
         found === null
-          ? `it must be ${rules[key].text}; got ${show(value)}`
-          : 'the one at the top of the document takes precedence'
+          ? `${key} must be ${rules[key].text}; got ${show(value)}`
+          : `the document has ${key} twice, at the top and under dag; keep one`
       const path = holder === document ? [key] : ['dag', key]
-      problems?.add({ code: 'ignored_key', message: `${key} is ignored: ${why}`, path, atKey: true })
+      problems?.add({ code: found === null ? 'invalid_value' : 'duplicate_key', message, path, atKey: true })
     }
     return found
   }
@@ -60,10 +61,4 @@ export function metadataOf(document: JsonObject, problems?: ProblemList): DagMet
     owner: trimmed(read('owner')),
     tags: [...new Set(listTags(read('tags')).flatMap((tag) => trimmed(tag) ?? []))],
   }
-}
-
-/** The source that release 0.3 compiled from the same Python DAG, whose docstring it dropped. Null for any other document. */
-export function formerSourceOf(source: string): string | null {
-  const former = source.replace(/^description: "[^\n]*" # docstring\n/, '')
-  return former === source ? null : former
 }

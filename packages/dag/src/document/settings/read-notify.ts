@@ -1,9 +1,5 @@
-/**
- * Reads who is told of a DAG's runs. A fault here is a warning, because it does not change what runs. No message repeats
- * a value that is not a name: it may be an address with a secret in it.
- */
+/** Reads who is notified of a DAG's runs. No message repeats a value that is not a name: it may be an address with a secret in it. */
 import {
-  invalidTarget,
   notificationEvents,
   targetNamePattern,
   type NotificationEvent,
@@ -40,20 +36,17 @@ export function readNotify(
   if (node === undefined || node.value === null) return null
   const path = ['notify']
   if (node.kind !== 'mapping') {
-    warn(problems, path, 'notify is ignored: it must be a mapping, such as { on_failure: [team] }')
-    return { failure: [invalidTarget], success: [], deadline: [], deadlineMs: null }
+    refuse(problems, path, 'notify must be a mapping, such as { on_failure: [team] }')
+    return null
   }
   checkKeys(node, path, notifyKeys, problems)
   const valueOf = (key: string): unknown => node.entries.get(key)?.node.value ?? null
   const targetsOf = (event: NotificationEvent): string[] =>
     readTargets(valueOf(`on_${event}`) ?? [], [...path, `on_${event}`], known, problems)
-  const isMisspelt = [...node.entries.keys()].some(
-    (key) => !key.startsWith('x-') && !notifyKeys.used.includes(key),
-  )
-  const failure = isMisspelt && valueOf('on_failure') === null ? [invalidTarget] : targetsOf('failure')
+  const failure = targetsOf('failure')
   const deadlineMs = parseDeadlineMs(valueOf('deadline'))
   if (deadlineMs === null && valueOf('deadline') !== null)
-    warn(problems, [...path, 'deadline'], `deadline is ignored: it ${deadlineRule}`)
+    refuse(problems, [...path, 'deadline'], `deadline ${deadlineRule}`)
   const deadline = valueOf('on_deadline') === null ? failure : targetsOf('deadline')
   const doubt = targetsOf('doubt')
   return { failure, success: targetsOf('success'), deadline, deadlineMs, ...(doubt.length > 0 && { doubt }) }
@@ -66,25 +59,31 @@ export function readTargets(
   problems: ProblemList,
 ): string[] {
   const given: readonly unknown[] = Array.isArray(value) ? value : [value]
-  if (given.length > mostTargets) warn(problems, path, `only the first ${mostTargets} targets are notified`)
+  if (given.length > mostTargets) refuse(problems, path, `name at most ${mostTargets} targets`)
   return given.slice(0, mostTargets).flatMap((name, index) => {
     const place = Array.isArray(value) ? [...path, index] : path
     if (typeof name !== 'string' || !targetNamePattern.test(name)) {
-      warn(
+      refuse(problems, place, 'write the name of a target; celeriac notifications targets lists them')
+      return []
+    }
+    if (known === undefined || known.includes(name)) return [name]
+    const suggestion = problems.nearest(name, known)
+    if (suggestion !== undefined)
+      refuse(
         problems,
         place,
-        'this is ignored: write the name of a target (celeriac notifications targets lists them)',
+        `there is no target ${name}; did you mean ${suggestion}? Otherwise have an administrator set it up`,
+        suggestion,
       )
-      return [invalidTarget]
-    }
-    if (known !== undefined && !known.includes(name)) {
+    else {
+      // The same document must also run where its targets are not set up, as on a laptop.
       const message = `there is no target ${name}; nobody is notified until an administrator sets it up`
-      warn(problems, place, message, problems.nearest(name, known))
+      problems.add({ code: 'unusable_notification', message, path: place })
     }
     return [name]
   })
 }
 
-function warn(problems: ProblemList, path: DocumentPath, message: string, suggestion?: string): void {
-  problems.add({ code: 'unusable_notification', message, path, suggestion })
+function refuse(problems: ProblemList, path: DocumentPath, message: string, suggestion?: string): void {
+  problems.add({ code: 'invalid_value', message, path, suggestion })
 }

@@ -1,7 +1,4 @@
-/**
- * Reads the settings that operators get unless they have their own. The key is not `defaults`, because released documents
- * keep YAML anchors there that only some of their operators merge.
- */
+/** Reads the settings that operators get unless they have their own. */
 import type { Resources } from '@celeriac/core'
 import { readOperatorSettings } from '../checks/operator-settings.ts'
 import { readResources } from '../checks/read-resources.ts'
@@ -18,27 +15,29 @@ export interface OperatorDefaults {
 
 const settingKeys = ['retries', 'retry_delay', 'timeout']
 
-/** Faults are warnings, because released documents may hold anything under this key. Null: there are no defaults. */
+/** Null: there are no defaults. */
 export function readOperatorDefaults(
-  [setting, second]: readonly DagSetting[],
+  setting: DagSetting | undefined,
   problems: ProblemList,
 ): OperatorDefaults | null {
-  const ignore = (path: DocumentPath, why: string): null => {
-    problems.add({ code: 'ignored_key', message: `${path.at(-1)} is ignored: ${why}`, path, atKey: true })
+  const refuse = (path: DocumentPath, why: string): null => {
+    problems.add({ code: 'invalid_value', message: `${path.at(-1)}: ${why}`, path, atKey: true })
     return null
   }
   if (setting === undefined) return null
-  if (second !== undefined) ignore(second.path, 'the one at the top of the document takes precedence')
   const { node, path } = setting
-  if (node.kind !== 'mapping') return ignore(path, 'it must be a mapping such as { retries: 2, timeout: 1h }')
+  if (node.kind !== 'mapping') return refuse(path, 'it must be a mapping such as { retries: 2, timeout: 1h }')
   if (node.outer < node.start && !node.isAlias)
-    return ignore(path, 'it has an anchor, so only operators that merge it get it; remove the anchor')
+    return refuse(
+      path,
+      'it applies to all operators, so remove its anchor; to merge it into some, name the key x-defaults',
+    )
   const entries = new Map<string, YamlEntry>()
   for (const [key, entry] of node.entries) {
     if (key === 'resources' || key.startsWith('x-') || entry.node.value === null) continue
     const fault = findFault(node, entry)
     if (fault === undefined) entries.set(key, entry)
-    else ignore([...path, key], fault)
+    else refuse([...path, key], fault)
   }
   const resources = readResources(node, path, 'local', problems)
   return entries.size === 0 && resources === null ? null : { entries, resources }

@@ -25,7 +25,6 @@ const rules: Readonly<Record<Key, { fits(value: unknown): boolean; readonly text
   },
 }
 
-/** What cannot be used gets a warning and no error, because released documents may hold anything under these keys. */
 export function readPools(
   document: YamlMapping,
   dag: YamlMapping,
@@ -42,11 +41,11 @@ export function readPools(
       if (value === null) return []
       const why = rules[key].fits(value)
         ? objection(key, value)
-        : `it must be ${rules[key].text}, got ${show(value)}`
+        : `must be ${rules[key].text}, got ${show(value)}`
       if (why === null) return [[key, value] as const]
       problems.add({
-        code: 'ignored_key',
-        message: `${key} is ignored: ${why}`,
+        code: 'invalid_value',
+        message: `${key} ${why}`,
         path: [...path, key],
         atKey: true,
       })
@@ -56,7 +55,7 @@ export function readPools(
   }
   const top = read(document, [], () => null)
   const below = read(dag, ['dag'], (key, value) =>
-    (top[key] ?? value) === value ? null : 'the one at the top of the document takes precedence',
+    (top[key] ?? value) === value ? null : 'differs from the one at the top of the document; keep one',
   )
   const byOperator = new Map<string, PoolChoice>()
   for (const [id, { node }] of details) {

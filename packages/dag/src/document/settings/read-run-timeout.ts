@@ -3,24 +3,16 @@ import { parseTimeoutMs } from '../checks/operator-settings.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import type { DagSetting } from './dag-setting.ts'
 
-/**
- * Reads how long a whole run may take. A fault is only a warning unless the document `usesWorkflowSyntax`, because
- * registered documents may hold anything under this key.
- */
-export function readRunTimeout(
-  settings: readonly DagSetting[],
-  isWorkflow: boolean,
-  problems: ProblemList,
-): number | null {
+/** Reads how long a whole run may take. */
+export function readRunTimeout(settings: readonly DagSetting[], problems: ProblemList): number | null {
   let timeoutMs: number | null = null
   for (const { node, path } of settings) {
     const ms = parseTimeoutMs(node.value)
     if (ms === null) {
-      const rule = `must be a duration of at most 365 days, such as 2h; got ${show(node.value)}`
-      const message = isWorkflow ? `timeout ${rule}` : `timeout is ignored: it ${rule}`
-      problems.add({ code: isWorkflow ? 'invalid_value' : 'ignored_key', message, path })
+      const message = `timeout must be a duration of at most 365 days, such as 2h; got ${show(node.value)}`
+      problems.add({ code: 'invalid_value', message, path })
     } else if (ms !== (timeoutMs ??= ms)) {
-      const message = 'the document has two timeouts, at the top and under dag; keep one'
+      const message = 'the document has timeout twice, at the top and under dag; keep one'
       problems.add({ code: 'duplicate_key', message, path, atKey: true })
     }
   }

@@ -1,10 +1,31 @@
 import { readDocumentSchedule, type DocumentSchedule } from '../../schedule/document-schedule.ts'
-import { timeZoneWarning } from '../../schedule/time-zone-name.ts'
-import type { DagSetting } from './dag-setting.ts'
+import { timeZoneProblem, timeZoneWarning } from '../../schedule/time-zone-name.ts'
+import { show } from '../../values/show-value.ts'
+import { type DagSetting, listSettings } from './dag-setting.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import { usualSchedule, zoneKeys } from './usual-schedule.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
+
+/** The default time zone of the schedule and of waits. */
+export function readTimeZone(document: YamlMapping, problems: ProblemList): DagSetting | undefined {
+  const [setting, second] = ['timezone', 'tz'].flatMap((key) => listSettings(key, document))
+  if (setting === undefined) return undefined
+  const { value } = setting.node
+  if (second !== undefined && second.node.value !== value) {
+    const message = 'timezone and tz are the same setting; keep one'
+    problems.add({ code: 'duplicate_key', message, path: second.path, atKey: true })
+  }
+  const fault =
+    typeof value === 'string'
+      ? timeZoneProblem(value)
+      : `expected a name such as Europe/Berlin, got ${show(value)}`
+  if (fault !== null) {
+    problems.add({ code: 'invalid_value', message: `timezone: ${fault}`, path: setting.path })
+    problems.spoil(setting.path)
+  }
+  return setting
+}
 
 /** Null: the document has no schedule. Its time zone may stand at the top of the document. */
 export function readSchedule(

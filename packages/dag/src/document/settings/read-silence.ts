@@ -15,12 +15,11 @@ export function readSilencedCodes(root: YamlNode, problems: ProblemList): string
   return [value].flat().flatMap((code, index) => {
     const path = Array.isArray(value) ? ['silence', index] : ['silence']
     if (typeof code === 'string' && codes.includes(code)) return code
-    // Released documents may have these here, and must stay valid.
-    const isIgnored = typeof code !== 'string' || isVerdict(code)
-    const suggestion = isIgnored ? undefined : problems.nearest(code, codes)
-    const rule = isIgnored ? 'silence a verdict on its operator' : 'errors cannot be silenced'
+    const isOfOperator = typeof code === 'string' && isVerdict(code)
+    const suggestion = isOfOperator || typeof code !== 'string' ? undefined : problems.nearest(code, codes)
+    const rule = isOfOperator ? 'silence a verdict on its operator' : 'errors cannot be silenced'
     const message = `${show(code)} is not the code of a warning; ${suggestion ? `did you mean ${suggestion}?` : rule}`
-    problems.add({ code: isIgnored ? 'ignored_key' : 'invalid_value', message, path, suggestion })
+    problems.add({ code: 'invalid_value', message, path, suggestion })
     return []
   })
 }

@@ -60,11 +60,11 @@ test('tasks count in cycles', () => {
   expect(findings(source)).toEqual(['cycle 5:22 dag.operator_rels.after[0].target'])
 })
 
-test('what belongs to a task means nothing to an algorithm', () => {
+test('what belongs to a task is refused on an algorithm', () => {
   const source = mixed.replace('params: {data_id: 40}}', 'params: {data_id: 40}, args: [1], queue: fast}')
   expect(findings(source)).toEqual([
-    'unknown_key 7:68 dag.operator_details.read.args',
-    'unknown_key 7:79 dag.operator_details.read.queue',
+    'invalid_value 7:68 dag.operator_details.read.args',
+    'invalid_value 7:79 dag.operator_details.read.queue',
   ])
 })
 

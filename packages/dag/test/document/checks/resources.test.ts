@@ -1,6 +1,6 @@
 import { noResources } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { findings, parsed } from '../documents.ts'
+import { findings, parse, parsed } from '../documents.ts'
 
 const asking = (resources: string, what = 'algo_name: algo_local_read_file, params: {data_id: 40}') =>
   `dag:\n  operator_list: [a]\n  operator_details:\n    a: {${what}, resources: ${resources}}\n`
@@ -28,23 +28,27 @@ test.each([
   ['{gpus: 1}', 'gpus'],
   ['{labels: {a: [b]}}', 'labels'],
   ['{labels: [two words]}', 'labels'],
-])('resources %s are ignored with a warning at %s', (text, key) => {
+])('resources %s are refused at %s', (text, key) => {
   expect(findings(asking(text))).toEqual([expect.stringMatching(`\\.${key}$`)])
-  expect(read(asking(text))).toBeUndefined()
+  expect(parse(asking(text)).ok).toBe(false)
 })
 
 test('a plain task cannot ask for resources, and is told so', () => {
   const source = asking('{gpu: 1}', 'task: reports.send')
-  expect(findings(source)).toEqual([expect.stringMatching(/^ignored_key .*resources$/)])
-  expect(read(source)).toBeUndefined()
+  expect(findings(source)).toEqual([expect.stringMatching(/^invalid_value .*resources$/)])
 })
 
 const onSpark = 'algo_name: algo_local_read_file, params: {data_id: 40}, executor: dc'
 
 test('a dc operator has a size, but no labels', () => {
   const source = asking('{cpu: 8, memory: 4g, gpu: 1, labels: [ssd]}', onSpark)
-  expect(findings(source)).toEqual([expect.stringMatching(/^ignored_key .*labels$/)])
-  expect(read(source)).toEqual({ milliCpu: 8_000, memoryMib: 4_096, gpu: 1, labels: {} })
+  expect(findings(source)).toEqual([expect.stringMatching(/^invalid_value .*labels$/)])
+  expect(read(source.replace(', labels: [ssd]', ''))).toEqual({
+    milliCpu: 8_000,
+    memoryMib: 4_096,
+    gpu: 1,
+    labels: {},
+  })
 })
 
 const readConf = (source: string) => parsed(source).plan.operators[0]?.conf
@@ -65,7 +69,6 @@ test.each([
   `${onSpark}, conf: {spark.a: "\${{ parameters.size }}"}`,
   'algo_name: algo_local_read_file, params: {data_id: 40}, conf: {spark.a: 1}',
   'task: reports.send, conf: {spark.a: 1}',
-])('the document stays valid and its conf is ignored with a warning: %s', (what) => {
-  expect(findings(asking('null', what))).toEqual([expect.stringMatching(/^ignored_key .*conf/)])
-  expect(readConf(asking('null', what))).toBeUndefined()
+])('this conf is refused: %s', (what) => {
+  expect(findings(asking('null', what))).toEqual([expect.stringMatching(/^invalid_value .*conf/)])
 })

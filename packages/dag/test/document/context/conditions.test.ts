@@ -101,13 +101,11 @@ test('an operator that always runs cannot be fed', () => {
   expect(refusal(JSON.stringify({ dag }))).toContain('use all_done')
 })
 
-test('a rollback that follows no operator is warned of, because it would always run', () => {
-  const warnings = (more: object): string =>
-    JSON.stringify(
-      parsed(documentWith({ a: pass, b: { ...pass, trigger_rule: 'one_failed', ...more } })).warnings,
-    )
-  expect(warnings({})).toContain('runs in every run')
-  expect(warnings({ depends_on: 'a' })).not.toContain('runs in every run')
+test('a rollback must follow an operator, or it would always run', () => {
+  const rollback = (more: object) =>
+    documentWith({ a: pass, b: { ...pass, trigger_rule: 'one_failed', ...more } })
+  expect(refusal(rollback({}))).toContain('would run in every run')
+  expect(() => parsed(rollback({ depends_on: 'a' }))).not.toThrow()
 })
 
 test.each(['! parameters.dry', '!parameters.dry'])('YAML does not swallow the negation of %s', (when) => {

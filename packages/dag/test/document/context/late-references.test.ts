@@ -239,16 +239,6 @@ describe('a part of a date', () => {
   })
 })
 
-describe('a document without any of this', () => {
-  it.each([{}, { parameters: {} }])('keeps such braces as text, with a warning: %j', (top) => {
-    const args = ['${{ item }}', '${{ operators.nobody.v }}', '$${{ item.id }}', '$${{ operators.a.v }}']
-    const { plan, warnings } = parsed(documentWith({ a: { ...task, args } }, top))
-    expect(plan.operators[0]).not.toHaveProperty('templates')
-    expect([planFormatOf(plan), 'parameters' in plan]).toEqual([1, 'parameters' in top])
-    expect(warnings[0]?.message).toContain('item needs a for_each')
-  })
-})
-
 it("warns of Argo's spelling of an item and of a value", () => {
   const args = ['{{item.id}}', '{{tasks.up.outputs.parameters.v}}']
   const { warnings } = parsed(documentWith({ up: task, a: { ...task, args, for_each: [1] } }))

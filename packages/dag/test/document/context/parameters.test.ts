@@ -100,33 +100,6 @@ test.each([
   expect(refusal(source)).toContain(message)
 })
 
-test('without the key parameters, braces are text', () => {
-  const source = documentWith({ a: task(x, `$${x}`, '${{ run.id }}') })
-  expect(submit(source).args).toEqual([x, `$${x}`, '${{ run.id }}'])
-  expect(parsed(source).warnings[0]?.code).toBe('plain_braces')
-})
-
-test.each([
-  '${{ parameters.other }}',
-  '${{ parameters.db }}',
-  '${{ parameters.db.host }}',
-  '${{ parameters.owner | upper }}',
-  '$${{ run.number }}',
-])('beside notes under parameters, %s is text for the task to read', (text) => {
-  const source = documentWith({ a: task(text) }, { parameters: { owner: 'li', db: { host: 'a' } } })
-  expect(submit(source)).toMatchObject({ faults: '', args: [text] })
-  expect(parsed(source).warnings.map(({ code }) => code)).toContain('plain_braces')
-})
-
-test.each([
-  [['a']],
-  ['text'],
-  [{ 'a b': 1, c: { d: 1 }, e: { type: 'date' }, f: null }],
-  [{ long: 'a'.repeat(20_000) }],
-])('a document that makes no use of its parameters runs whatever they are: %#', (parameters) =>
-  expect(submit(documentWith({ a: task() }, { parameters, schedule: '@daily' })).faults).toBe(''),
-)
-
 describe('a value stays a value', () => {
   test.each<[string, JsonValue, string]>([
     [`SELECT ${x}`, "' OR 1=1 --", "SELECT  ''' OR 1=1 --' "],
@@ -208,11 +181,12 @@ describe('a value stays a value', () => {
   })
 })
 
+test.each(['${{ params.x }}', '${{ parameter.x }}', '${{ inputs.x }}', '${{ x }}'])(
+  '%s is refused, because it can only mean the parameter',
+  (text) => expect(refusal(withX(task(`day ${text}`), 1))).toContain(`did you mean ${x}?`),
+)
+
 test.each([
-  ['${{ params.x }}', x],
-  ['${{ parameter.x }}', x],
-  ['${{ inputs.x }}', x],
-  ['${{ x }}', x],
   ['{{ parameters.x }}', x],
   ['{{workflow.parameters.x}}', x],
   ['{{ dag_run.conf["x"] }}', x],

@@ -1,7 +1,7 @@
 import { placeholdersIn, planFormatOf, referredValue } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { runTimes } from '../../../src/index.ts'
-import { documentWith, parsed } from '../documents.ts'
+import { documentWith, parsed, refusal } from '../documents.ts'
 import { compile, faults } from '../workflow-documents.ts'
 
 const one = { a: { task: 't' } }
@@ -24,9 +24,8 @@ test.each([
   { operator_defaults: { retries: 'often' } },
   { operator_defaults: { queue: 'q' } },
   { defaults: { retries: 2 } },
-])('a released document with %j gets one warning and the same plan', (top) => {
-  const { plan, warnings, hasOperatorDefaults } = parsed(documentWith(one, top))
-  expect([plan, warnings.length, hasOperatorDefaults]).toEqual([parsed(documentWith(one)).plan, 1, undefined])
+])('a document with %j is refused with one problem', (top) => {
+  expect(refusal(documentWith(one, top)).split('\n')).toHaveLength(1)
 })
 
 test('defaults give the plan of a document that writes them out', () => {

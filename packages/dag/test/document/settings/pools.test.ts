@@ -22,15 +22,14 @@ test.each([
   'priority: high,',
   'priority: 1.5,',
   'priority: 99999999999,',
-])('a document with %s runs as if it were not there, with a warning', (top) => {
-  expect(findings(document(top))).toEqual([expect.stringMatching(/^ignored_key 1:2 /)])
-  expect(parsed(document(top)).plan).toEqual(parsed(document('')).plan)
+])('a document with %s is refused', (top) => {
+  expect(findings(document(top))).toEqual([expect.stringMatching(/^invalid_value 1:2 /)])
 })
 
-test('a second pool below dag is ignored with a warning, and a plain task keeps its pool', () => {
-  const { plan, warnings } = parsed(document('pool: a,', 'pool: b,', 'task: tasks.add, pool: c'))
-  expect([plan.pool, plan.operators[0]?.pool]).toEqual(['a', 'c'])
-  expect(warnings.map(({ message }) => message)).toEqual([
-    'pool is ignored: the one at the top of the document takes precedence',
+test('another pool below dag is refused, and a plain task keeps its own pool', () => {
+  expect(findings(document('pool: a,', 'pool: b,'))).toEqual([
+    expect.stringMatching(/^invalid_value .* dag.pool$/),
   ])
+  const { plan } = parsed(document('pool: a,', '', 'task: tasks.add, pool: c'))
+  expect([plan.pool, plan.operators[0]?.pool]).toEqual(['a', 'c'])
 })

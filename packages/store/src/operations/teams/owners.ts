@@ -78,13 +78,13 @@ export const findDagOwner: Operation<'findDagOwner'> = (database, idOrName) =>
 export async function requireClaim(
   db: Queryable,
   dagId: string,
-  { claim, contentHash, formerContentHash }: NewDag,
+  { claim, contentHash }: NewDag,
 ): Promise<void> {
   const owner = claim && (await readDagOwner(db, sql`${dagId}::uuid`))
   if (!claim || !owner) return
   const { name, team } = owner
   if (team !== claim.team) throw foreignObjectError({ kind: 'dag', name }, team, claim.team)
-  const isChange = owner.contentHash !== contentHash && owner.contentHash !== formerContentHash
+  const isChange = owner.contentHash !== contentHash
   if (owner.isProtected && isChange && !claim.isAdmin) throw protectedDagError(name, team)
 }
 
