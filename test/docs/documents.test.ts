@@ -18,11 +18,9 @@ const documents = ['README.md', ...pages].flatMap((page) =>
     .filter(({ source }) => /^dag:\n {2}operator_/m.test(source)),
 )
 
-test('the documents in the guides have an edition, and none of the options that it replaces', () => {
-  const outdated = documents.filter(
-    ({ page, source }) =>
-      /^docs\/(?:guide|getting-started)/.test(page) &&
-      (!/^edition: /m.test(source) || /^(?:frames: pandas|parameters: \{\})/m.test(source)),
+test('the documents in the manual spell out no default', () => {
+  const outdated = documents.filter(({ source }) =>
+    /^(?:edition:|frames: pandas|parameters: \{\})/m.test(source),
   )
   expect(outdated).toEqual([])
 })
