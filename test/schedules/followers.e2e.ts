@@ -231,20 +231,29 @@ test('regular runs outdate nothing, although the intervals of the sources overla
   expect(await celeriac('repair at-two --plan')).toContain('3 to repeat')
 })
 
-test('a run by hand stands in for a daily source only without an edition, and with a warning', async () => {
+test('a run by hand stands in for a daily source only in a stored plan that pairs by date, and with a warning', async () => {
   await reach('2023-04-01T01:00:00Z')
   const after = [{ dag: 'early' }, { dag: 'paused' }]
   await publish('early', { cron: '0 2 * * *' })
   await publish('paused', { cron: '0 2 * * *', start_paused: true })
-  await publish('lenient', { after })
-  await publish('strict', { after }, { edition: 2027 })
+  for (const name of ['lenient', 'republished']) await publish(name, { after })
+  await site.sql(
+    `update dag_versions v set plan = plan - 'revision', content_hash = md5(content_hash) from dags d
+    where d.id = v.dag_id and d.name in ('lenient', 'republished')`,
+  )
+  await publish('strict', { after })
   await site.call('POST', 'dags/paused/runs', {})
+  // The run by hand is already waiting for its partner when this follower changes its rule.
+  await site.settle()
+  await publish('republished', { after })
   await reach('2023-04-01T02:05:00Z')
   expect((await site.call('GET', 'schedules/lenient/firings')).items).toMatchObject([
     { state: 'started', message: expect.stringContaining('matched by date') },
   ])
-  expect(await site.listRuns('strict')).toEqual([])
-  expect(await site.listItems('strict')).toMatchObject([{ kind: 'missing_sources', source: 'paused' }])
+  for (const name of ['strict', 'republished']) {
+    expect(await site.listRuns(name)).toEqual([])
+    expect(await site.listItems(name)).toMatchObject([{ kind: 'missing_sources', source: 'paused' }])
+  }
 
   await publish('often', { cron: '@hourly', start_paused: true })
   for (const schedule of [{ after: [{ dag: 'often' }, { dag: 'early' }] }, { cron: '0 6 * * *', after }])

@@ -124,7 +124,7 @@ test('Compare draws the curves of items, a few at a time', async () => {
       for_each: items,
       params: { code, params: { n: '${{ item }}' }, outputs: [] },
     }
-    const document = JSON.stringify({ name: 'items', edition: 2027, dag: { operator_details: { fit } } })
+    const document = JSON.stringify({ name: 'items', dag: { operator_details: { fit } } })
     return succeed(platform, await start(platform, 'items.json', document))
   }
   const page = await user.goto(`/compare?runs=${await run([7])}.${await run([1, 2, 3, 4, 5])}`)

@@ -118,7 +118,6 @@ describe('a warning is given', () => {
     const dag = { operator_details: { load: reader } }
     const source = JSON.stringify({
       name: 'quiet',
-      edition: 2027,
       schedule: '@daily',
       pool: 'no',
       silence,

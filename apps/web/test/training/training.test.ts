@@ -41,7 +41,6 @@ it('makes a sensible request of a choice of nothing but the data', () => {
   expect(trainBody(choice, dataset, trees)).toEqual({
     algorithm: 'trees',
     dataset: 7,
-    edition: 2027,
     keep_copies: true,
     target: 'left',
     features: ['age', 'city'],
@@ -85,7 +84,6 @@ it('asks clusters for no target, and learns from numbers alone', () => {
   expect(body).toEqual({
     algorithm: 'trees',
     dataset: 7,
-    edition: 2027,
     features: ['age'],
     transforms: ['fill_missing'],
     params: {},

@@ -44,7 +44,7 @@ test.each(templateIds)('the template %s is valid without a warning', (id) => {
       features: listFeatures(sample, label),
       model: 'churn@champion',
     }
-    const parsed = parseDagDocument(JSON.stringify({ edition: 2027, dag: buildTemplate(id, choice) }), {
+    const parsed = parseDagDocument(JSON.stringify({ dag: buildTemplate(id, choice) }), {
       algorithms: catalog,
     })
     expect(parsed.ok ? parsed.warnings : parsed.problems).toEqual([])

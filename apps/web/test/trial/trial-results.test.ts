@@ -40,7 +40,7 @@ test.each([
   ['x: 0', 'x: 90', {}],
   ['algo_name: sql', 'algo_name: sql, cn_name: Orders', {}],
   ['SELECT', 'SELECT 2,', { query: 'own', stats: 'upstream' }],
-  ['dag:', 'edition: 2027\ndag:', { read: 'own', query: 'own', stats: 'own', other: 'own' }],
+  ['dag:', 'frames: plain\ndag:', { read: 'own', query: 'own', stats: 'own', other: 'own' }],
   ['least: 1', 'least: 2', { query: 'own', stats: 'upstream' }],
   ['[query, other], query: [stats]', '[query], query: [stats, other]', { other: 'own' }],
   ['dataset: 1', 'dataset: 2', { read: 'own', query: 'upstream', stats: 'upstream', other: 'upstream' }],

@@ -79,7 +79,6 @@ export async function buildWithMouse(scene: Scene): Promise<void> {
 
   await publish(page, 1, 'by-mouse')
   await page.waitForURL((url) => url.pathname !== '/dags/new')
-  expect((await newestOf(platform.api, 'by-mouse')).document).toHaveProperty('edition', 2027)
   // The document has an address of its own, and still its history.
   await page.getByRole('button', { name: /^Undo/, disabled: false }).waitFor()
   await runSampleDag(platform, page, 'by-mouse', () =>
