@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import json
 import sys
+from decimal import Decimal
 from types import SimpleNamespace
 
 import pandas as pd
@@ -285,6 +286,13 @@ def test_files_get_the_types_of_the_readers_of_pandas(receive, workspace):
     assert_same(read("a.parquet", content), pd.read_parquet(io.BytesIO(content)))
 
 
+@pytest.mark.parametrize(("text", "kind"), [("1234567890123456.78", "Decimal"), ("12.50", "float")])
+def test_decimals_become_floats_only_if_they_keep_their_digits(step, workspace, text, kind):
+    table = workspace.table({"amount": pa.array([Decimal(text)], pa.decimal128(20, 2))})
+    made = step("rows.amount.map(lambda each: type(each).__name__)", table, frames="pandas")
+    assert made.columns() == {"amount": [kind]}
+
+
 def test_long_integers_with_gaps_are_not_rounded(step, workspace):
     made = step("rows.card", workspace.table({"card": [2**53 + 1, None]}), frames="pandas")
     assert made.columns() == {"card": [2**53 + 1, None]}
@@ -307,6 +315,12 @@ def test_a_query_gets_the_types_of_read_sql_and_a_served_operator_passes_them_on
     assert (passed.table(), warnings_of(passed)) == (read.table(), "")
     for result in (read, passed):
         assert_same(receive(result.out(), frames="pandas"), expected)
+
+
+@only("postgresql")
+def test_an_average_stays_a_float(db, receive):
+    frame = receive(db.read("SELECT avg(n) AS mean FROM (VALUES (1), (2), (4)) t (n)").out(), frames="pandas")
+    assert list(frame["mean"] * 1.5) == [pytest.approx(3.5)]
 
 
 @pytest.mark.parametrize("frames", [None, "pandas"])

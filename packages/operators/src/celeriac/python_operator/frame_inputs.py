@@ -49,7 +49,7 @@ def choose_notes(ctx: Context, port: int, table: pa.Table, source: Source, *, is
         return notes
     for name in () if container.startswith("polars") else table.column_names:
         if columns.get(name, {}).get("parse") == "float" and (loss := describe_rounding(name, table[name])):
-            advice = "set frames to plain and take a DataFrame to get Decimal objects, or cast the column to text first"
+            advice = "cast the column to a decimal with a declared size to get Decimal objects"
             ctx.warn("value_rounded", f"{loss}; {advice}")
     messages = [f"{loss}. Convert it to a plain type first" for loss in stored.get("losses", [])]
     messages += [] if container.startswith("polars") else _list_losses(table, stored, notes, code)
@@ -97,7 +97,12 @@ def _choose_type(column: pa.ChunkedArray, is_pandas: bool) -> Note:
         return {"dtype": OBJECT} if pa.types.is_boolean(kind) else {"parse": "float"}
     if is_pandas and pa.types.is_dictionary(kind):
         return {"dtype": encode(column.to_pandas(use_threads=False).dtype)}
-    return {"parse": "float"} if is_pandas and pa.types.is_decimal(kind) and not would_be_rounded(column) else {}
+    is_float = is_pandas and pa.types.is_decimal(kind) and not _loses_digits(column)
+    return {"parse": "float"} if is_float else {}
+
+
+def _loses_digits(column: pa.ChunkedArray) -> bool:
+    return would_be_rounded(column) or describe_rounding("", column) is not None
 
 
 def _list_losses(table: pa.Table, stored: Notes, notes: Notes, code: str) -> Iterator[str]:
@@ -116,8 +121,8 @@ def _list_losses(table: pa.Table, stored: Notes, notes: Notes, code: str) -> Ite
             )
         elif notes["is_pandas"] and "dtype" not in stored.get("columns", {}).get(name, {}):
             is_float_in_pandas = column.null_count or pa.types.is_decimal(column.type)
-            if is_float_in_pandas and would_be_rounded(column):
-                yield f'"{name}" is not float64 as in pandas, which would round its long integers. Read it as text'
+            if is_float_in_pandas and "parse" not in note and _loses_digits(column):
+                yield f'"{name}" is not float64 as in pandas, which would round it. Read it as text or as a float'
 
 
 def _list_conversions(table: pa.Table, stored: Notes, notes: Notes, code: str) -> Iterator[str]:

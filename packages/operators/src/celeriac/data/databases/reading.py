@@ -8,6 +8,7 @@ import tempfile
 from collections.abc import Generator, Iterator
 from contextlib import closing, contextmanager
 from typing import Any
+from itertools import chain, islice
 
 import pyarrow as pa
 
@@ -33,8 +34,10 @@ def stream_tables(
 
 def read_table(ctx: Context, database: Database, query: Statement) -> None:
     with stream_tables(ctx, database, query) as (columns, tables):
+        # A column that depends on its values has its parser only once the first part has arrived.
+        parts = chain(list(islice(tables, 1)), tables)
         facts = describe_columns({column.name: {"parse": column.parser} for column in columns if column.parser})
-        rows = store_parts(ctx, 0, tables, facts | {"source": {"connection": database.connection.name}})
+        rows = store_parts(ctx, 0, parts, facts | {"source": {"connection": database.connection.name}})
     for column in columns:
         for note in column.notes:
             ctx.warn("sql_value_changed", f'column "{column.name}": {note}')

@@ -17,6 +17,8 @@ DECIMAL256_DIGITS = 76
 INSTANT = pa.timestamp("us", "UTC")
 NAIVE = pa.timestamp("us")
 SHOWN_VALUE_LIMIT = 80
+# PostgreSQL rounds an average or a quotient to one of these. It is inexact already, so pandas gets it as a float.
+QUOTIENT_SCALES = (12, 16, 20)
 
 
 class ResultColumn:
@@ -103,6 +105,8 @@ class UnsizedDecimal(ResultColumn):
             )
         else:
             self.type = decimal_type(max(needed, DECIMAL128_DIGITS), self._scale)
+            if self._scale in QUOTIENT_SCALES:
+                self.parser = "float"
 
 
 def decimal_type(precision: int, scale: int) -> pa.DataType:
