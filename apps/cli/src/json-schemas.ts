@@ -91,6 +91,9 @@ export const compiledSchema = z.object({
   origins: z
     .record(z.string(), z.unknown())
     .describe('For each bundle, the path of each module from the document.'),
+  left_behind: z
+    .record(z.string(), z.unknown())
+    .describe('For each bundle, the files and folders that its code wants, but that are not sent.'),
   left_out: z.array(z.string()).describe('Warnings about files that the operators name.'),
   outline: z.string().describe('For the Python SDK of the same release.'),
 })

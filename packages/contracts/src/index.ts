@@ -11,7 +11,6 @@ export {
   createAlgorithmCatalog,
   type DagDocument,
   type DagParseResult,
-  decodeText,
   type DocumentSchedule,
   manifestSchema,
   parseDagDocument,

@@ -8,6 +8,7 @@ import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import type { AppliedFolder } from '../json-schemas.ts'
 import { legible } from '../output/legible.ts'
+import { compareBundles } from '../steps/compare-bundles.ts'
 import { bindDataFiles } from '../steps/data-files.ts'
 import { listChanges } from './changed-operators.ts'
 import { checkCode } from './check-code.ts'
@@ -111,11 +112,12 @@ export async function applyFolder(
     for (const { message } of [...problems, ...doubts].filter(isError))
       progress(`--force overrides: ${legible(message)}`)
   }
-  if (conclude(plan).valid) changes = await listChanges(plan.dags, dags, client)
-  if (dryRun || !conclude(plan).valid) return conclude(plan)
   const changed = plan.dags.flatMap(({ change, document }) =>
     change === 'unchanged' ? [] : (dags[document ?? -1] ?? []),
   )
+  if (conclude(plan).valid) local.push(...(await checkBundleChanges(changed, options)))
+  if (conclude(plan).valid) changes = await listChanges(plan.dags, dags, client)
+  if (dryRun || !conclude(plan).valid) return conclude(plan)
   await uploadBundles(changed, options)
   try {
     return conclude(await send({ dry_run: false }))
@@ -124,6 +126,20 @@ export async function applyFolder(
     const hint = 'the server has applied either everything or nothing; it is safe to apply again'
     throw fault.reason === 'unavailable' ? Object.assign(fault, { hint }) : fault
   }
+}
+
+/** The plan's own list of changes names the added modules. */
+async function checkBundleChanges(
+  dags: readonly LoadedDag[],
+  { client, progress }: FolderOptions & { readonly client: Client },
+): Promise<FileProblem[]> {
+  const found: FileProblem[] = []
+  for (const dag of dags.filter(({ bundles }) => bundles.size > 0)) {
+    const { problems, newVariables } = await compareBundles(dag, client)
+    found.push(...inFile(dag.file, problems))
+    for (const line of newVariables) progress(legible(`${dag.file}: ${line}`))
+  }
+  return found
 }
 
 async function uploadBundles(

@@ -27,6 +27,10 @@ export interface PackedStep {
     readonly imports: readonly string[]
     /** The path of each module from the document's folder. */
     readonly origins?: Readonly<Record<string, string>>
+    /** The files and folders that the code wants, but that are ignored or refused. */
+    readonly left_behind?: readonly string[]
+    /** The assignment of each variable that a `@dag` file derives from `__file__`. */
+    readonly path_variables?: Readonly<Record<string, string>>
   }
 }
 

@@ -4,6 +4,7 @@ import { CliFault, toFault, usageFault } from '../cli-fault.ts'
 import { shellWord } from '../commands/dags/new-file.ts'
 import { readInput } from '../commands/read-input.ts'
 import type { Io } from '../io.ts'
+import { legible } from '../output/legible.ts'
 import { isError, mayHoldCode, type LoadedDag } from '../project/loaded-dags.ts'
 import type { Target } from '../project/project-file.ts'
 import { findTarget, isFolder, type TargetFlags } from '../project/targets.ts'
@@ -40,6 +41,9 @@ export interface Submission {
     readonly syntaxCheck?: boolean
     readonly json?: boolean
     readonly plan?: boolean
+    readonly draft?: boolean | undefined
+    readonly dryRun?: boolean | undefined
+    readonly name?: string | undefined
   }
 }
 
@@ -52,7 +56,7 @@ export async function submitDocument<Answer extends object>(
   send: (
     document: string,
     source: Omit<DagOriginView, 'kind'>,
-  ) => Promise<Answer & { readonly warnings?: readonly ProblemView[]; readonly notice?: string | undefined }>,
+  ) => Promise<Answer & { readonly warnings?: readonly ProblemView[] }>,
 ): Promise<Answer> {
   if (isFolder(file))
     throw usageFault(`${file} is a folder; publish its DAGs with: celeriac apply ${shellWord(file)}`)
@@ -68,6 +72,13 @@ export async function submitDocument<Answer extends object>(
     : [...dag.problems]
   if (flags.syntaxCheck === true && mayHoldCode(dag))
     problems.push(...(await (await import('../project/check-code.ts')).warnOfCode([dag])))
+  const isPublished = flags.plan !== true && flags.draft !== true && flags.dryRun !== true
+  if (isPublished && bundles.size > 0 && !problems.some(isError)) {
+    const changes = await (await import('./compare-bundles.ts')).compareBundles(dag, client, flags.name)
+    problems.push(...changes.problems)
+    if (flags.json !== true)
+      for (const line of [...changes.addedModules, ...changes.newVariables]) io.err(legible(line))
+  }
   if (problems.some(isError)) {
     const isUnpackable = problems.some(({ code }) => code === 'unpackable_file')
     const message = isUnpackable
@@ -89,7 +100,6 @@ export async function submitDocument<Answer extends object>(
       ...(await describeSource(file)),
       ...(target?.name !== undefined && { project: target.project, target: target.name }),
     })
-    if (answer.notice !== undefined && flags.json !== true) io.err(answer.notice)
     return answer.warnings === undefined
       ? answer
       : { ...answer, warnings: [...problems, ...relocate(answer.warnings)] }

@@ -25,7 +25,7 @@ export async function validateWithData(
 ): Promise<void> {
   const client = await connect(flags)
   const { runCode: code = false, rows, param: parameters } = flags
-  const submission = { client, io, flags: { ...flags, syntaxCheck: false, plan: !code } }
+  const submission = { client, io, flags: { ...flags, syntaxCheck: false, plan: !code, draft: true } }
   const { warnings: problems, ...answer } = await submitDocument(file, submission, async (text) => {
     const found = await client.previewDag(text, { parameters, rows, code })
     // The files of a step are uploaded only if it runs.

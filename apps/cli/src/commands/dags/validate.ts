@@ -117,6 +117,7 @@ export const validateCommand: AddCommands = (program, { io, end }) => {
         source: text,
         bundles: Object.fromEntries([...bundles].map(([id, { files }]) => [id, files])),
         origins: Object.fromEntries([...bundles].map(([id, { origins = {} }]) => [id, origins])),
+        left_behind: Object.fromEntries([...bundles].map(([id, each]) => [id, each.left_behind ?? []])),
         left_out: problems.filter(({ code }) => code === 'file_left_out').map(({ message }) => message),
         outline: writeOutline(text, parsed, rules.algorithms),
       }

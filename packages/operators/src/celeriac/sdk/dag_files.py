@@ -39,7 +39,8 @@ class DagFile(Testable):
 
     def pack(self) -> Document:
         """The document as a server gets it."""
-        return Document(self.to_yaml(), packed=self._compiled["bundles"], project=find_project(self._path))
+        packed, left_behind = self._compiled["bundles"], self._compiled.get("left_behind", {})
+        return Document(self.to_yaml(), packed=packed, project=find_project(self._path), left_behind=left_behind)
 
     def compile(self) -> Document:
         """The document in the one spelling that `@dag` writes, which is all that a test reads."""

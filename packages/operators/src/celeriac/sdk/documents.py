@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -31,6 +31,8 @@ class Document:
     # The bundles that the command line has packed for a file.
     packed: Mapping[str, Json] = field(default_factory=dict)
     project: Project | None = None
+    # For each packed bundle, the files and folders that its code wants, but that are ignored or refused.
+    left_behind: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     @property
     def bundles(self) -> dict[str, Json]:

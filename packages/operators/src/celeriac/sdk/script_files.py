@@ -18,6 +18,7 @@ def describe_dag(dag: Dag, script: Path) -> Json:
     document, differences = dag._compile()
     bundles = {
         each.id: {"operator": node.id, "files": each.files, "imports": each.imports}
+        | ({"left_behind": each.left_behind, "path_variables": node.bundle.path_variables} if node.bundle else {})
         for node in document.nodes.values()
         if (each := node.bundle or node.folder)
     }

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from .bundle_changes import compare_bundles
 from .dags import Dag
 from .display import notify
 from .documents import Document, read_document
@@ -27,16 +28,18 @@ _PACKED = {
 def send_document(transport: Transport, path: str, document: Document, query: Json, key: str | None = None) -> Json:
     """Posts the document after its bundles. Problems and warnings name the user's lines."""
     with _locating_problems(document):
-        body = _send_code(document, transport)
+        body = _send_code(document, transport, query)
         view = transport.send("POST", path, body, query=query, key=key, origin=_describe_origin(document))
     report_answer(view, document)
     return view
 
 
-def _send_code(document: Document, transport: Transport) -> Json:
+def _send_code(document: Document, transport: Transport, query: Json) -> Json:
     """Uploads the bundles, and returns the request body for the document."""
     if document.project is not None:
         document.project.require_server(transport.target.server)
+    if document.bundles and not (query.get("draft") or query.get("dry_run")):
+        compare_bundles(transport, document, query.get("name"))
     for files in document.bundles.values():
         transport.send("POST", "bundles", {"files": files}, is_repeatable=True)
     return {"source": document.source}
@@ -105,8 +108,6 @@ def _locating_problems(document: Document) -> Iterator[None]:
 def report_answer(answer: Json, document: Document | None) -> None:
     for warning in answer.get("warnings", []):
         notify(f"warning: {describe_problem({**warning, 'place': document and document.find_place(warning)})}")
-    if notice := answer.get("notice"):
-        notify(notice)
     if replaced := answer.get("replaced"):
         name, version = answer.get("dag_name") or answer["name"], answer.get("dag_version") or answer["version"]
         author = f" by {replaced['author']}" if "author" in replaced else ""

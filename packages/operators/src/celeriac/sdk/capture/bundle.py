@@ -7,7 +7,7 @@ import inspect
 import os
 import re
 import sys
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -45,6 +45,10 @@ class Bundle:
     # The name, the text and the assignment of each constant that the entry holds.
     values: Sequence[tuple[str, str, Spot]] = field(default=(), compare=False, repr=False)
     imports: Sequence[str] = ()
+    # The files and folders that the code wants, but that are ignored or refused.
+    left_behind: Sequence[str] = ()
+    # The assignment of each variable that is derived from `__file__`.
+    path_variables: Mapping[str, str] = field(default_factory=dict, compare=False)
 
     def relocate(self, text: str) -> str:
         """Names the user's own places in a message or traceback from the worker."""
@@ -94,11 +98,12 @@ def capture_code(
     packed = compilation.pack_code(home, code, places, user_code)
     if entry.path in packed.modules:
         # Another module imports this one, and may need any part of it.
-        places, collector.values = {}, []
+        places, collector.values, collector.path_variables = {}, [], {}
     modules = {entry.path: namespace.file, **packed.modules}
     origins = {path: str(each.absolute()) for path, each in modules.items() if each}
     live = collector.names, frozenset(collector.constants), target, values, collector.values
-    return Bundle(packed.id, packed.files, entry.path, function, places, origins, *live, packed.imports)
+    notes = packed.imports, packed.left_behind, collector.path_variables
+    return Bundle(packed.id, packed.files, entry.path, function, places, origins, *live, *notes)
 
 
 def capture_script(
@@ -113,7 +118,8 @@ def capture_script(
     code = Code(Place(file, entry, home.bound), None, listed, args, ports, is_live=True, keeps_line_ends=True)
     packed = compilation.pack_code(home, code, {})
     origins, none = {path: str(each) for path, each in packed.modules.items()}, frozenset[str]()
-    return Bundle(packed.id, packed.files, entry, entry, {}, origins, none, none, None, {}, (), packed.imports)
+    notes = packed.imports, packed.left_behind
+    return Bundle(packed.id, packed.files, entry, entry, {}, origins, none, none, None, {}, (), *notes)
 
 
 @functools.lru_cache(maxsize=64)

@@ -57,6 +57,8 @@ class Collector:
         self.values: list[tuple[str, str, Spot]] = []
         # The worker computes these variables again, so that they lead to its copy of the project.
         self.relative_paths = frozenset[str]()
+        # The assignment of each of them that the operator uses.
+        self.path_variables: dict[str, str] = {}
         self._registries = Registries(namespace)
         self._unfilled: list[tuple[str, str]] = []
 
@@ -195,6 +197,8 @@ class Collector:
             unit, node = assignments[0]
             self._add_names(ast.unparse(node), node, unit, self._namespace.values, are_deferred=None)
             self.statements.append(Statement(ast.unparse(node), line))
+            if is_relative:
+                self.path_variables[name] = ast.unparse(node)
             return
         self.constants.add(name)
         if assignments and (members := self._registries.list_members(name)):

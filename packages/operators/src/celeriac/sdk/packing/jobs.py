@@ -36,7 +36,7 @@ def _pack(job: Json, project: ProjectFiles) -> Json:
     ]
     modules = {} if job["is_folder"] else packed.modules
     origins = {name: posixpath.relpath(file.as_posix(), home.location.as_posix()) for name, file in modules.items()}
-    bundle = {"files": packed.files, "imports": packed.imports, "origins": origins}
+    bundle = {"files": packed.files, "imports": packed.imports, "origins": origins, "left_behind": packed.left_behind}
     return {"id": packed.id, "path": path, "notes": notes, "bundle": bundle}
 
 

@@ -59,6 +59,8 @@ class Packed:
     modules: dict[str, Path] = field(default_factory=dict)
     # The libraries that the code cannot run without.
     imports: list[str] = field(default_factory=list)
+    # The files and folders that the code wants, but that are ignored or refused.
+    left_behind: list[str] = field(default_factory=list)
 
 
 class Selection:
@@ -73,6 +75,7 @@ class Selection:
         self.reserved: set[str] = set()
         self._sizes: dict[str, int] = {}
         self._bytes = 0
+        self._left_behind: set[str] = set()
         self._notes: dict[Note, None] = {}
         self._refusals: dict[Path, Note] = {}
 
@@ -119,6 +122,7 @@ class Selection:
         if above and (refusal or "").endswith(("hidden", "generated")):
             return
         if above and not wish.is_listed and self._is_ignored(place):
+            self._left_behind.add(place.path)
             return
         if not place.location.is_dir():
             self.add(place, wish)
@@ -143,7 +147,11 @@ class Selection:
         if encoded is None or any(note.is_error for note in notes):
             return Packed("", {}, notes)
         modules = {path: each.location for path, each in self.places.items() if path.endswith(".py")}
-        return Packed(*encoded, notes, modules)
+        return Packed(*encoded, notes, modules, left_behind=self._list_left_behind())
+
+    def _list_left_behind(self) -> list[str]:
+        """An `exclude` confirms that a file may stay behind, wherever that comment stands."""
+        return sorted(path for path in self._left_behind if not self._is_excluded(path, Wish()))
 
     def _encode(self, paths: set[str]) -> tuple[str, Json] | None:
         """The id and the files, unless they exceed a limit."""
@@ -167,6 +175,7 @@ class Selection:
     def _admit(self, place: Place, wish: Wish, refusal: str | None) -> bool:
         if not refusal:
             return True
+        self._left_behind.add(place.path)
         is_mild = refusal in (IGNORED, _SECRET_INSIDE)
         advice = f'; to send it on purpose, add "# celeriac: include {place.path}"' if is_mild and wish.source else ""
         is_error = wish.is_required and not is_mild
