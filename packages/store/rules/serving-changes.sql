@@ -52,6 +52,57 @@ AS $$
 	) s
 $$;
 
+-- The label whose probability a version answers, as text. `readPositiveLabel` in packages/core has the same rules.
+-- Versions of release 0.6.0 and earlier lack "positive". Their "positive_label" is the evaluation's, which may differ.
+CREATE FUNCTION read_positive_label(p_deployment jsonb) RETURNS text
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT CASE
+		WHEN p_deployment ? 'positive' THEN p_deployment ->> 'positive'
+		WHEN jsonb_typeof(p_deployment #> '{classes,0}') = 'boolean' AND l.named IN ('0', '1') THEN (l.named = '1')::text
+		WHEN l.named IS NOT NULL THEN l.named
+		WHEN p_deployment -> 'params' ? 'pre_value' AND p_deployment #> '{params,rare_positive}' IS DISTINCT FROM 'true' THEN l.greater
+		ELSE coalesce(p_deployment ->> 'positive_label', l.greater)
+	END
+	FROM (
+		SELECT p_deployment #>> '{params,pre_value}' AS named,
+			CASE WHEN p_deployment #> '{classes,2}' IS NULL THEN p_deployment #>> '{classes,1}' END AS greater
+	) l
+$$;
+
+-- How a deployment would break the callers of the serving version, or null. Such a version is always held.
+CREATE FUNCTION find_breaking_change(p_old model_versions, p_new jsonb) RETURNS text
+LANGUAGE plpgsql IMMUTABLE
+AS $$
+DECLARE
+	v_was text := read_positive_label(p_old.deployment);
+	v_is text := read_positive_label(p_new);
+	v_old_answer jsonb := p_old.deployment #> '{signature,outputs,0}';
+	v_new_answer jsonb := p_new #> '{signature,outputs,0}';
+	v_required text;
+BEGIN
+	IF v_is IS DISTINCT FROM v_was AND p_old.deployment #> '{classes,0}' IS NOT NULL AND p_new #> '{classes,0}' IS NOT NULL THEN
+		RETURN format(
+			'gives the probability of %s, but v%s gives that of %s', coalesce(to_jsonb(v_is)::text, 'the predicted label'),
+			p_old.version, coalesce(to_jsonb(v_was)::text, 'the predicted label')
+		);
+	ELSIF v_new_answer ? 'list' AND v_old_answer ->> 'type' = 'json' THEN
+		RETURN format('answers lists in tables and tensors (list_answers), but v%s answers JSON text', p_old.version);
+	ELSIF v_old_answer ? 'list' AND v_new_answer ->> 'type' = 'json' THEN
+		RETURN format('answers JSON text in tables and tensors (list_answers), but v%s answers lists', p_old.version);
+	END IF;
+	SELECT string_agg(n.name::text, ', ' ORDER BY n.name::text) INTO v_required FROM (
+		SELECT jsonb_path_query(p_new, '$.signature.inputs[*] ? (@.required == true || @.nullable == false).name') AS name
+		INTERSECT
+		SELECT jsonb_path_query(p_old.deployment, '$.signature.inputs[*] ? (@.nullable == true && !(@.required == true)).name')
+	) n;
+	IF v_required IS NOT NULL THEN
+		RETURN format('requires %s, which requests to v%s may omit (require_inputs)', regexp_replace(v_required, '^(.{200}).+', '\1…'), p_old.version);
+	END IF;
+	RETURN NULL;
+END
+$$;
+
 -- The warning for letting this version serve in place of the one that does, or null if callers would lose nothing.
 CREATE FUNCTION compare_with_serving(p_new model_versions) RETURNS jsonb
 LANGUAGE plpgsql STABLE
@@ -83,6 +134,8 @@ BEGIN
 		v_finding := format('answers with none of the labels of v%s', v_old.version);
 	ELSIF greatest(v_old_spread, v_new_spread) > 10 * least(v_old_spread, v_new_spread) THEN
 		v_finding := format('has labels on another scale than v%s, as if their unit had changed', v_old.version);
+	ELSE
+		v_finding := find_breaking_change(v_old, p_new.deployment);
 	END IF;
 	IF v_finding IS NOT NULL THEN
 		RETURN jsonb_build_object('code', 'target_changed', 'message', format('v%s %s', p_new.version, v_finding));
@@ -110,7 +163,8 @@ END
 $$;
 
 -- Warns of a version that takes the place of the serving one, and of one that has learnt nothing new. Returns true if the
--- version must wait for the consent of the person who started its run. The caller holds the lock of the row in "models".
+-- version must wait for consent, because it would break callers or its run's submitter asks first. The caller holds the lock
+-- of the row in "models".
 CREATE FUNCTION review_model_version(p_new model_versions, p_is_held boolean) RETURNS boolean
 LANGUAGE plpgsql
 SET enable_seqscan = off
@@ -120,6 +174,8 @@ AS $$
 DECLARE
 	v_change jsonb;
 	v_waits boolean;
+	v_name text := CASE WHEN p_new.name ~ '^[A-Za-z0-9_./-]+$' THEN p_new.name ELSE '''' || replace(p_new.name, '''', '''\''''') || '''' END;
+	v_advice text;
 	v_previous model_versions;
 	v_warnings jsonb := '[]';
 BEGIN
@@ -128,10 +184,22 @@ BEGIN
 	END IF;
 	IF NOT coalesce(p_new.deployment -> 'silence', '[]') ? (v_change ->> 'code') THEN
 		SELECT r.inherited ? 'asksFirst' INTO v_waits FROM runs r WHERE r.id = p_new.run_id;
-		v_warnings := jsonb_build_array(v_change || jsonb_build_object('message', (v_change ->> 'message') || CASE WHEN v_waits THEN '' ELSE format(
-			'. It now serves; to go back: celeriac models rollback %s',
-			CASE WHEN p_new.name ~ '^[A-Za-z0-9_./-]+$' THEN p_new.name ELSE '''' || replace(p_new.name, '''', '''\''''') || '''' END
-		) END));
+		IF v_waits THEN
+			v_advice := '';
+		ELSIF EXISTS (
+			SELECT 1 FROM model_versions v WHERE v.name = p_new.name AND v.version = find_serving_version(p_new.name)
+				AND find_breaking_change(v, p_new.deployment) IS NOT NULL
+		) THEN
+			v_waits := true;
+			-- A promotion makes a champion, and later candidates would then stop taking over.
+			v_advice := '. It is held; once its callers are ready, promote it with: celeriac models ' || CASE p_new.alias
+				WHEN 'champion' THEN format('promote %s --version %s', v_name, p_new.version)
+				ELSE format('alias set %s %s %s', v_name, coalesce(p_new.alias, 'candidate'), p_new.version)
+			END;
+		ELSE
+			v_advice := format('. It now serves; to go back: celeriac models rollback %s', v_name);
+		END IF;
+		v_warnings := jsonb_build_array(v_change || jsonb_build_object('message', (v_change ->> 'message') || v_advice));
 	END IF;
 	SELECT * INTO v_previous FROM model_versions v WHERE v.name = p_new.name ORDER BY v.version DESC LIMIT 1;
 	IF v_change ->> 'code' IS DISTINCT FROM 'target_changed' AND (

@@ -1,4 +1,5 @@
 import type { BackfillView, MissingIntervalsView, RunView } from '@celeriac/contracts/http'
+import { candidateAlias, championAlias } from '@celeriac/core'
 import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import { legible } from './legible.ts'
@@ -98,8 +99,13 @@ const holdTexts = {
 
 /** Explains each model version that the run registered without changing what is served. */
 export const heldVersionLines = ({ held_versions: held = [] }: RunView): string[] =>
-  held.map(({ model, version, alias, reason, needs_consent: isRefused }) =>
-    legible(
-      `model ${model} v${version} ${alias === null ? 'is not served by default' : `did not become ${alias}`}, because ${isRefused ? 'nobody has agreed to the change' : holdTexts[reason]}; to serve it: celeriac models promote ${shellWord(model)} --version ${version}`,
-    ),
-  )
+  held.map(({ model, version, alias, reason, needs_consent: isRefused }) => {
+    // A promotion makes a champion, and later candidates would then stop taking over.
+    const command =
+      isRefused && alias !== championAlias
+        ? `alias set ${shellWord(model)} ${shellWord(alias ?? candidateAlias)} ${version}`
+        : `promote ${shellWord(model)} --version ${version}`
+    return legible(
+      `model ${model} v${version} ${alias === null ? 'is not served by default' : `did not become ${alias}`}, because ${isRefused ? 'nobody has agreed to the change' : holdTexts[reason]}; to serve it: celeriac models ${command}`,
+    )
+  })

@@ -1,4 +1,6 @@
 /** The serving model does not change by accident, and a rollback returns to the version that served before. */
+import { readPositiveLabel } from '@celeriac/core'
+import { succeeded } from '@celeriac/testkit'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { callerOf, documentOf, Installation, patience } from './installation.ts'
@@ -20,6 +22,11 @@ const cost = (mae, more = {}) => ({
   metrics: { mae, rows: 400 },
   ...more,
 })
+const takes = (rules) =>
+  cost(10, {
+    signature: { inputs: [{ name: 'age', type: 'number', nullable: true, ...rules }], outputs: [] },
+  })
+const answers = (output) => ({ signature: { inputs: [], outputs: [{ name: 'predict_result', ...output }] } })
 const script = (name, deployment) => () => ({
   status: 'succeeded',
   result: {
@@ -66,13 +73,6 @@ test.each([
     { task: 'clustering' },
     'target_changed',
     'is a clustering, but v1 is a regression',
-  ],
-  [
-    'other labels',
-    churn(0.9),
-    churn(0.9, { classes: [false, true] }),
-    'target_changed',
-    'none of the labels',
   ],
   ['a version of release 0.5', { params: { y_col: 'cost' } }, churn(0.9), 'target_changed', '"churn"'],
   ['an import of another task', cost(10), { classes: [0, 1] }, 'target_changed', 'is a classification'],
@@ -129,8 +129,11 @@ test.each([
   [
     'a new label',
     churn(0.9),
-    churn(0.9, { task: 'multiclass_classification', classes: ['Maybe', 'No', 'Yes'] }),
+    churn(0.9, { task: 'multiclass_classification', classes: ['Maybe', 'No', 'Yes'], positive: 'Yes' }),
   ],
+  ['an input that was required before', takes({ required: true }), takes({ nullable: false })],
+  ['an input that becomes optional', takes({ required: true }), takes({})],
+  ['lists of another length', answers({ type: 'number', list: 2 }), answers({ type: 'number', list: 3 })],
   [
     'odd metrics',
     churn(85, { metrics: { auc: 85, rows: 0 } }),
@@ -141,6 +144,79 @@ test.each([
   await deploy(name, first)
   const run = await deploy(name, second, { asks: true })
   expect([run.warnings, run.held_versions]).toEqual([[], undefined])
+})
+
+test.each([
+  ['another positive label', churn(0.9), churn(0.9, { positive: 'No' }), '"No", but v1 gives that of "Yes"'],
+  ['other labels', churn(0.9), churn(0.9, { classes: [false, true] }), 'none of the labels'],
+  ['no positive label', churn(0.9), churn(0.9, { classes: ['Maybe', 'No', 'Yes'] }), 'the predicted label'],
+  ['a newly required input', takes({}), takes({ required: true }), 'requires "age"'],
+  ['an input that takes no null any more', takes({}), takes({ nullable: false }), 'requires "age"'],
+  [
+    'lists in place of text',
+    answers({ type: 'json' }),
+    answers({ type: 'number', list: 2 }),
+    'answers lists',
+  ],
+  ['text in place of lists', answers({ type: 'number', list: 2 }), answers({ type: 'json' }), 'JSON text in'],
+])('a version with %s is held until somebody agrees, and only once', async (_case, first, second, text) => {
+  const name = await aModel()
+  await deploy(name, first)
+  const { warnings, held_versions: held } = await deploy(name, second)
+  expect(warnings).toEqual([{ code: 'target_changed', message: expect.stringContaining(text) }])
+  expect(warnings[0].message).toContain(`celeriac models alias set ${name} candidate 2`)
+  expect([held[0].needs_consent, await serving(name)]).toEqual([true, 1])
+  await site.call('PUT', `models/${name}/aliases/candidate?now=true`, { version: 2 })
+  expect([(await deploy(name, second)).warnings, await serving(name)]).toEqual([[], 3])
+})
+
+test.each([
+  [{ positive: 'No', positive_label: 'Yes' }, 'No'],
+  [{ positive: null }, null],
+  [{}, 'Yes'],
+  [{ positive_label: 'No' }, 'No'],
+  [{ positive_label: 'No', params: { pre_value: null } }, 'Yes'],
+  [{ positive_label: 'No', params: { pre_value: null, rare_positive: true } }, 'No'],
+  [{ positive_label: 'Yes', params: { pre_value: 'No' } }, 'No'],
+  [{ classes: [false, true], params: { pre_value: 0 } }, 'false'],
+  [{ classes: [0, 1], params: { pre_value: 0 } }, '0'],
+  [{ classes: [0, 1, 2], params: null }, null],
+  [{ classes: null }, null],
+])('the store and the scheduler read the positive label of %j as %j', async (facts, label) => {
+  const deployment = churn(0.9, facts)
+  const [row] = await site.sql('select read_positive_label($1::jsonb) as label', [JSON.stringify(deployment)])
+  expect([row.label, readPositiveLabel(deployment)]).toEqual([label, label])
+})
+
+test("a run keeps the label that served when it was created, in a rerun too, and a trainer's own label wins", async () => {
+  const name = 'pinned'
+  const trainer = (params) => ({ algo_name: 'naive_bayes', params: { target: 'churn', ...params } })
+  const details = {
+    rows: { algo_name: 'sql', params: { query: 'SELECT 1' } },
+    train: trainer({ rare_positive: false }),
+    rival: trainer({}),
+    named: trainer({ positive: 'Yes' }),
+    other: trainer({ target: 'paid' }),
+    ship: { algo_name: 'deploy', params: { name: '${{ parameters.model }}' } },
+  }
+  const trainers = ['train', 'rival', 'named', 'other']
+  const dag = { operator_rels: { rows: trainers, train: ['ship'] }, operator_details: details }
+  await site.call('POST', 'dags', JSON.stringify({ name, parameters: { model: { type: 'string' } }, dag }))
+  const sent = new Map()
+  for (const id of trainers)
+    site.scripts.set(id, (attempt) => (sent.set(id, attempt.params.pre_value ?? null), succeeded(attempt)))
+  const model = await aModel()
+  await deploy(model, churn(0.9, { positive: 'No' }))
+  const { id } = await site.call('POST', `dags/${name}/runs`, { parameters: { model } })
+  await site.waitFor(id, 'succeeded')
+  expect(Object.fromEntries(sent)).toEqual({ train: 'No', rival: 'No', named: 'Yes', other: null })
+
+  await deploy(model, churn(0.9, { positive: 'Yes' }))
+  await site.call('POST', `models/${model}/promote?now=true`, { version: 2 })
+  await site.restart()
+  sent.clear()
+  await site.call('POST', `runs/${id}/rerun`, { from: 'train' })
+  await expect.poll(() => sent.get('train'), patience).toBe('No')
 })
 
 test.each(['candidate', 'champion'])('a caller who asks first decides about the %s', async (alias) => {

@@ -1,4 +1,5 @@
 /** The two labels of a target, from which the server and the console choose the positive one. */
+import { readPositiveLabel } from '@celeriac/core'
 import type { DatasetPreviewView } from './datasets.ts'
 
 export interface Outcome {
@@ -39,7 +40,6 @@ export function findKeptOutcome(
   outcomes: readonly Outcome[],
   served: Readonly<Record<string, unknown>> | undefined,
 ): Outcome | undefined {
-  if (served === undefined) return undefined
-  const kept = served['positive_label']
-  return outcomes.find(({ label, isLast }) => (kept === undefined ? isLast : label === kept))
+  const kept = served && readPositiveLabel(served)
+  return outcomes.find(({ label }) => label === kept)
 }

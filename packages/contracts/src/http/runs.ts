@@ -222,7 +222,7 @@ export const runSchema = named(
             .boolean()
             .optional()
             .describe(
-              'The run was submitted with the header `x-celeriac-ask-first: 1`, and warns of `target_changed` or `worse_than_serving`. To consent, give the version its `alias`.',
+              'The version would break callers, or it warns of `target_changed` or `worse_than_serving` in a run with the header `x-celeriac-ask-first: 1`. To consent, give the version its `alias`.',
             ),
         }),
       )

@@ -34,7 +34,7 @@ export const signatureColumnSchema = z.looseObject({
   /** Facts about the training rows, which lead only to warnings. An absent fact is unknown. */
   observed: z
     .looseObject({
-      /** Whether any row lacked a value. */
+      /** Whether any row lacked a value, in this training or in that of a version which it succeeded. */
       missing: z.boolean().optional(),
       /** The zone of the times, or null if they had none. Dates leave it out. */
       zone: z.string().nullable().optional(),

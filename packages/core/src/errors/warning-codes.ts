@@ -44,7 +44,7 @@ export const verdicts = {
     'Rows that resemble their neighbours in time were held out at random. To predict the future, split by time.',
   similar_labels: 'Labels that differ only by case or padding count as separate classes. Spell them alike.',
   target_changed:
-    'A new version predicts another column, task or set of labels than the serving one. Roll it back, or deploy it under another name.',
+    'A new version predicts another column, task or set of labels than the serving one, or is held because it would break callers. Follow the message, or deploy it under another name.',
   worse_than_serving:
     "A new version's held-out score is clearly worse than the serving one's. Check its data, or roll it back.",
   join_matched_nothing: 'No row of a join has a match. Check the keys of both tables.',

@@ -4,6 +4,7 @@
  */
 import { isDagPinKey } from '../plans/dag-calls.ts'
 import type { JsonObject, JsonValue } from '../encoding/json.ts'
+import { isServingPinKey } from '../models/serving-pins.ts'
 import type { DagPlan, PlanOperator } from '../plans/plan.ts'
 import { filledOperator } from '../values/resolved-operator.ts'
 import type { DatasetTrail, OperatorTask, RunHead, TaskResult } from './run.ts'
@@ -29,7 +30,7 @@ export const readPinNotes = (kind: PinNoteKind, pins: Pins): Record<string, Json
   )
 
 const isForScheduler = (key: string): boolean =>
-  isDagPinKey(key) || noteKinds.some((kind) => key.startsWith(`${kind}:`))
+  isDagPinKey(key) || isServingPinKey(key) || noteKinds.some((kind) => key.startsWith(`${kind}:`))
 
 const mapValues = <T>(record: Readonly<Record<string, T>>, change: (value: T) => JsonObject) =>
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value)]))

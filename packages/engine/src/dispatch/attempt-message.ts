@@ -14,6 +14,7 @@ import {
   resolvedOperator,
   stageOf,
   withRoomForForm,
+  withServingPin,
   type RunContext,
 } from '@celeriac/core'
 import type { ArtifactRef, JsonObject, OutgoingMessage, PlanOperator, Run } from '@celeriac/core'
@@ -102,6 +103,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
   const keepsFiles = operator.algoName === 'algo_local_command' && 'keep' in operator.params
   const stage = stageOf(run.plan, operator)
   const sensitiveInputs = listSensitiveInputs(run, ordinal)
+  const params = operator.forEach === undefined ? operator.params : { list_uri: itemListUri(artifacts, key) }
   const message = operatorTaskMessage(
     {
       attemptId,
@@ -109,13 +111,12 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       operatorId: operator.id,
       attempt,
       algoName: operator.algoName,
-      params: operator.forEach === undefined ? operator.params : { list_uri: itemListUri(artifacts, key) },
+      ...withServingPin(run, operator, { params, datasets: pinsFor(run, operator) }),
       paramsForm,
       unencodedMarks: findUnencodedMarks(operator),
       inputs: inputsOf(run, operator),
       outputPrefix: artifacts.attemptPrefix(key),
       artifactRoot: artifacts.root,
-      datasets: pinsFor(run, operator),
       context: context && omitDatasetIds(context),
       ...limits,
       ...(operator.cache && {

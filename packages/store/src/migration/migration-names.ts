@@ -70,4 +70,5 @@ export const migrationNames: readonly string[] = [
   '0067_failed_calls',
   '0068_installation',
   '0069_plan_revision',
+  '0070_breaking_versions',
 ]

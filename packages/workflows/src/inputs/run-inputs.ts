@@ -21,6 +21,7 @@ import { requireUsable } from '../teams/admit-reads.ts'
 import { idOf, pinDatasets, type DatasetPins } from './dataset-pins.ts'
 import { listModelPinKeys } from './model-pins.ts'
 import { findDagScope, type NameDeps } from './dataset-names.ts'
+import { listRetrainings, pinServing } from './pin-serving.ts'
 import { listNameUses, resolveNameUses } from './plan-names.ts'
 
 /** What is fixed about a run when it is created. */
@@ -54,7 +55,7 @@ export async function pinCurrentData(plan: DagPlan, dag: string, deps: InputDeps
     )
     await deps.refreshFile?.(id)
   }
-  return pinDatasets(plan, deps)
+  return { ...(await pinDatasets(plan, deps)), ...(await pinServing(plan, dag, deps)) }
 }
 
 /** Gives the inputs of any number of runs of one plan. Runs that read the same data sets share one look-up. */
@@ -73,7 +74,13 @@ export function inputsOfPlan(
         ? filled
         : { ...filled, operators: filled.operators.map((each) => withDatasetIds(each, ids)) }
     const key =
-      bound === plan ? '' : JSON.stringify([datasetUsesOf(bound, deps.algorithms), listModelPinKeys(bound)])
+      bound === plan
+        ? ''
+        : JSON.stringify([
+            datasetUsesOf(bound, deps.algorithms),
+            listModelPinKeys(bound),
+            listRetrainings(bound, deps.algorithms),
+          ])
     const pins = known.get(key) ?? pinCurrentData(bound, name, deps)
     known.set(key, pins)
     return { context: ids.length === 0 ? context : { ...context, dataset_ids: ids }, datasets: await pins }

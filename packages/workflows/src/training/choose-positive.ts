@@ -17,12 +17,11 @@ interface PositiveSources {
 }
 
 interface PositiveChoice {
-  /** Absent if the trainer's own rule stands, which takes the label that sorts last. */
-  readonly label?: string
+  readonly label: string
   readonly notice: ProblemView
 }
 
-/** Between balanced labels, new rows would otherwise change the choice. `learning/training.py` has the same share. */
+/** Between balanced labels, new rows would otherwise change the choice. `tabular/columns.py` has the same share. */
 const rareShare = 0.45
 /** Trainers take up to this many different whole numbers for classes. */
 const mostClasses = 20
@@ -51,9 +50,12 @@ export async function choosePositive(
   return { label, notice: describeChoice('positive_chosen', label, `because ${reason}`) }
 }
 
-/** Fixes the task and the positive label of a saved training, which next week's rows could otherwise change. */
+/**
+ * Fixes the task and the positive label of a saved training, which next week's rows could otherwise change. One that
+ * deploys takes its label from the serving version.
+ */
 export function pinChoices(
-  { trainer, target, params, evaluation }: Training,
+  { trainer, target, params, evaluation, deploy }: Training,
   sample: DatasetPreviewView,
 ): JsonObject {
   const pinned = { ...params }
@@ -66,6 +68,7 @@ export function pinChoices(
   }
   const last = listOutcomes(sample, target).find(({ isLast }) => isLast)
   const isOpen =
+    deploy === undefined &&
     'pre_value' in trainer.params.properties &&
     (params['params'] ?? evaluation?.params['pre_value']) === undefined
   if (isOpen && last !== undefined && pinned['task'] !== 'regression') pinned['pre_value'] ??= last.label

@@ -106,11 +106,8 @@ function prepared(
   const read = columns.map(({ name }) => name).filter((name) => learnt.has(name) || mentioned.has(name))
   const withheld = read.filter((name) => !learnt.has(name))
   const { x_cols: _features, ...params } = training.params
-  const numbers = features.filter(({ type }) => type !== 'string')
-  const isComplete = (takes === 'scaled' || takes === 'numbers') && numbers.every(({ nulls }) => nulls === 0)
   return {
     ...training,
-    ...(isComplete && numbers.length > 0 && { complete: numbers.map(({ name }) => name) }),
     params,
     columns: read.length === columns.length ? null : read,
     withheld,

@@ -53,8 +53,9 @@ export function readHoldOut(
   }
   const together = group === null ? keepsCopies && { keepsCopies } : { group }
   if (!isByTime) return { split: { ...given, ...together }, group, time, params }
-  if (given.stratify !== undefined)
-    warn('ignored_key', 'split.stratify', 'stratify is ignored, because the latest rows are held out')
+  // Clients stratify by default, and do not look for a time among the trainer's parameters.
+  if (given.stratify !== undefined && body.time_col !== undefined)
+    report('contradiction', 'split.stratify', 'the latest rows are held out, so remove stratify')
   return { split: { test: given.test, seed: given.seed, time }, group, time, params }
 }
 

@@ -77,7 +77,7 @@ async function checkWithPositive(
   return {
     training: {
       ...training,
-      params: { ...training.params, ...(positive.label !== undefined && { pre_value: positive.label }) },
+      params: { ...training.params, pre_value: positive.label },
     },
     warnings: [...warnings, positive.notice],
   }

@@ -34,7 +34,6 @@ function stepsOf({
   columns,
   transforms,
   withheld,
-  complete,
   split,
   target,
   dropsUnlabelled,
@@ -82,7 +81,6 @@ function stepsOf({
       ...(description === undefined ? {} : { description }),
       ...decision,
       ...(onDoubt === 'hold' && { on_doubt: onDoubt }),
-      ...(complete && { inputs: Object.fromEntries(complete.map((each) => [each, { required: true }])) }),
     }
     add('deploy', 'algo_local_model_deploy', given, [
       at(0, model),

@@ -15,8 +15,6 @@ export interface Training {
   readonly transforms: readonly TrainingTransform[]
   /** Columns that are read, for the split for example, and taken out in front of the trainer. */
   readonly withheld: readonly string[]
-  /** Numbers that had no gaps, if the step that fills them is only for later rows. A request must still name them. */
-  readonly complete?: readonly string[]
   readonly split: TrainingSplit | null
   /** Whether a step of its own drops the rows without a label. Local trainers do that themselves. */
   readonly dropsUnlabelled: boolean

@@ -230,7 +230,9 @@ describe('held-out rows', () => {
     })
     const inOrder = { ...search, split: { stratify: 'default' }, params: { ...tried, splitting: 'time' } }
     expect(documentOf(inOrder).params['split']).toMatchObject({ shuffle: false, stratify: null })
-    expect(warningsOf(inOrder)).toEqual([['ignored_key', 'split.stratify']])
+    expect(JSON.stringify(problemsOf({ ...inOrder, params: tried, time_col: 'ID' }))).toContain(
+      'split.stratify',
+    )
   })
 
   test('never have their group column as a feature', () => {

@@ -100,7 +100,7 @@ test.each([
 test('complete numbers get fill values, and a request must still name them', async () => {
   const { steps, params } = await prepare({ features: ['paid', 'city'], deploy: { name: 'm' } })
   expect(steps).toContain('fill_missing')
-  expect(params['deploy']!['inputs']).toEqual({ paid: { required: true } })
+  expect(params['deploy']!['require_inputs']).toBe(true)
 })
 
 test('a scorecard leaves out what has too many values for bins', async () => {

@@ -86,7 +86,13 @@ test.each([
   ['the rarer one', {}, undefined, 'late', 'positive_chosen'],
   ['the rarer one in a comparison', { ...list, target: 'paid' }, undefined, 'no', 'positive_chosen'],
   ['that of the serving version', {}, { positive_label: 'on time' }, 'on time', 'positive_chosen'],
-  ['the last one if that version recorded none', list, {}, 'on time', 'positive_chosen'],
+  [
+    'the last one if that version recorded none',
+    list,
+    { classes: ['late', 'on time'] },
+    'on time',
+    'positive_chosen',
+  ],
 ])('the positive label is %s', async (_, given, served, label, code) => {
   const { body, training } = check(given)
   const chosen = await choosePositive(body, training, {

@@ -125,6 +125,7 @@ def describe_purpose(model: ModelArtifact, raw: TableArtifact) -> dict[str, Any]
     return {
         "target": model.sidecar.get("target"),
         "task": None if model.is_custom else model.sidecar["task"],
+        "positive": None if model.positive is None else label_text(model.positive),
         "rows_hash": rows_hash,
     }
 
@@ -134,7 +135,8 @@ def declare(ctx: Context, model: ModelArtifact, accepted: dict[str, Any], raw: T
     declared, strict = merge_declared(model.sidecar.get("declared_inputs"), ctx.params["inputs"]), ctx.params["strict"]
     observe_zones(accepted["inputs"], raw, declared)
     if model.sidecar.get("rows") != 0:  # Otherwise its table is made up.
-        observe_gaps(accepted["inputs"], raw, is_required=bool(ctx.params["require_inputs"]))
+        earlier = ctx.datasets.get("serving", {}).get("gaps", ())
+        observe_gaps(accepted["inputs"], raw, earlier, is_required=bool(ctx.params["require_inputs"]))
     is_strict = model.sidecar.get("signature", {}).get("strict", False) if strict is None else strict
     declare_inputs(accepted, declared, is_strict=is_strict)
     if declared:

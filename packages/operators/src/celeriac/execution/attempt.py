@@ -19,6 +19,7 @@ from .arrow_outputs import settle_arrow_outputs
 from .cache.attempt import CachedAttempt
 from .cache.key import WatchedContext
 from .error_places import locate
+from .kept_label import review_kept_label
 
 RESULT_LIMIT_BYTES = 64 * 1024
 
@@ -56,6 +57,8 @@ def _execute(
     ctx = (WatchedContext if task.get("cache") else create_context)(task, manifest, given, report)
     ctx.outputs.attempt_id = task.get("attempt_id")
     ctx.outputs.has_other_writers = not (algorithm.name.startswith("algo_local_") and algorithm.folder is None)
+    if manifest.get("executor") == "local" and "positive" in (task["datasets"] or {}).get("serving", {}):
+        review_kept_label(ctx)
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
         has_new_params = algorithm.name in (PYTHON_STEP, "algo_local_binning")
         stored = params.omit_defaults(manifest["params"], given) if has_new_params else given

@@ -18,14 +18,23 @@ from ..context import Context
 from ..errors import InvalidInput
 from ..preparing.labelled_rows import leave_out_unlabelled
 from ..runtime.compat import zip
-from ..tabular.columns import is_numeric, label_text, labels, logical_type, matrix, numbers, numeric_names, require
+from ..tabular.columns import (
+    AUTO_CLASSES,
+    RARE_SHARE,
+    is_numeric,
+    label_text,
+    labels,
+    logical_type,
+    matrix,
+    numbers,
+    numeric_names,
+    require,
+)
 from ..tabular.features import Describe, Feature, plain_feature
 from .default_features import default_features
 from .verdicts import judge_training
 
-AUTO_CLASSES = 20
 MAX_CLASSES = 1000
-RARE_SHARE = 0.45  # Between balanced labels, each new split would otherwise choose another positive one.
 LARGEST_EXACT = 2**53  # whole numbers beyond it change on their way through JSON
 LIBLINEAR_MAX = 1e30
 LIBLINEAR_ADVICE_BYTES = 256 * 2**20

@@ -6,8 +6,6 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-import pyarrow as pa
-
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..context.optional_checks import skip_on_error
@@ -15,7 +13,7 @@ from ..context.review import CHECKED, FAILED, LEAKS, SAMPLED
 from ..data.files.doubts import show
 from ..errors import ArtifactNotFound
 from ..evaluation.baseline import warn_of_many_classes
-from ..tabular.columns import decoded, is_text
+from ..tabular.columns import count_labels, is_text
 from .column_origins import count_missing, find_label_sources, locate_unencoded, name_sources
 from .leaks import SAMPLE_ROWS, find_leaking_pair, find_leaks
 
@@ -69,10 +67,6 @@ def _judge_places(
         asked, them = ("Is this column", "it") if len(columns) == 1 else ("Are these columns", "them")
         advice = f"{asked} known at prediction time? If not, leave {them} out of the features."
         ctx.warn("leaking_feature", " ".join([*findings, advice]), columns=columns[:MOST_COLUMNS])
-
-
-def count_labels(column: pa.ChunkedArray) -> dict[Any, int]:
-    return {each["values"]: each["counts"] for each in decoded(column).drop_null().value_counts().to_pylist()}
 
 
 @skip_on_error("the search for similar labels")

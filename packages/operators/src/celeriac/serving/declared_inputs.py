@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import zoneinfo
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 import pyarrow as pa
@@ -55,13 +55,18 @@ def refuse_local_zone(name: str, rules: Mapping[str, Any]) -> None:
         )
 
 
-def observe_gaps(inputs: list[dict[str, Any]], raw: TableArtifact, *, is_required: bool) -> None:
-    """`is_required` applies to the inputs without gaps. One that takes no null is required anyway."""
+def observe_gaps(
+    inputs: list[dict[str, Any]], raw: TableArtifact, earlier: Collection[str] = (), *, is_required: bool
+) -> None:
+    """`is_required` applies to the inputs without gaps. One that takes no null is required anyway.
+
+    The `earlier` inputs had gaps in the serving version's training. Its callers may omit them, so they stay optional.
+    """
     nulls = {column["name"]: column.get("nulls") for column in raw.sidecar["columns"]}
     for spec in inputs:
         if spec["nullable"] and (count := nulls.get(spec["name"])) is not None:
-            spec.setdefault("observed", {})["missing"] = count > 0
-            if is_required and not count:
+            has_gaps = spec.setdefault("observed", {})["missing"] = count > 0 or spec["name"] in earlier
+            if is_required and not has_gaps:
                 spec["required"] = True
 
 

@@ -23,6 +23,10 @@ TRUE, FALSE = ("true", "t", "yes", "y", "1", "是"), ("false", "f", "no", "n", "
 FLOAT32_TOLERANCE = 1e-4
 # A matrix is filled column by column. A stretch of rows that stays in the processor's cache halves the time of that.
 STRETCH_ROWS = 8_192
+# Trainers take up to this many different whole numbers for classes.
+AUTO_CLASSES = 20
+# The lesser of two labels is positive below this share. Balanced labels would otherwise swap with each split.
+RARE_SHARE = 0.45
 
 
 def logical_type(kind: pa.DataType) -> str:
@@ -256,6 +260,10 @@ def label_text(value: Any) -> str:
     if isinstance(value, float) and value.is_integer():
         return str(int(value))
     return str(value)
+
+
+def count_labels(column: pa.ChunkedArray) -> dict[Any, int]:
+    return {each["values"]: each["counts"] for each in decoded(column).drop_null().value_counts().to_pylist()}
 
 
 def decoded(column: pa.ChunkedArray) -> pa.ChunkedArray:

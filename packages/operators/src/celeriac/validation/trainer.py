@@ -11,10 +11,10 @@ from ..errors import did_you_mean
 from ..execution.scratch import Reference, Scratch
 from ..learning.default_features import default_features
 from ..learning.training import choose_positive, guessed_task
-from ..learning.verdicts import count_labels, judge_training
+from ..learning.verdicts import judge_training
 from ..manifests import params, registry
 from ..manifests.plain_names import find_full_name
-from ..tabular.columns import is_numeric, numeric_names, require
+from ..tabular.columns import count_labels, is_numeric, numeric_names, require
 
 COLUMN_PARAMS = ("x_cols", "y_col", "pre_value", "weight_col")
 SELECTING = ("algo_local_param_search", "algo_local_compare_models")

@@ -7,8 +7,8 @@ import pickle
 import tempfile
 from collections.abc import Generator, Iterator
 from contextlib import closing, contextmanager
-from typing import Any
 from itertools import chain, islice
+from typing import Any
 
 import pyarrow as pa
 
