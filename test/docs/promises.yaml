@@ -1353,7 +1353,7 @@ elsewhere:
       - packages/operators/tests/compatibility/test_released_surface_unit.py > test_released_names_and_signatures_still_exist
   - says: [Messages and data of earlier releases are still read]
     tests:
-      - packages/contracts/test/messages/golden.test.ts > this version writes and reads every field that %s did
+      - packages/contracts/test/messages/golden.test.ts > this version reads every field that %s wrote
       - packages/contracts/test/messages/unknown-fields.prop.itest.ts > $name of $commit says the same with unknown fields at any depth
       - packages/queue/test/limits/golden-calls.test.ts > a stored call waits for the lease under its key, and then runs
       - packages/store/test/migrate.itest.ts > the previous schema is migrated with its rows

@@ -15,7 +15,7 @@ export async function findMissingImports(
 ): Promise<readonly string[]> {
   const queue = deps.topology.executorQueue('local')
   const all = workers
-    .filter(({ queues, queriesTables }) => queriesTables === true || queues.includes(queue))
+    .filter(({ queues, readsViews }) => readsViews === true || queues.includes(queue))
     .map(({ name }) => name)
   if (all.length === 0 || asked.length === 0) return []
   let names = asked.slice(0, mostNames)

@@ -40,7 +40,7 @@ const roundMs = 2_000
 /** A worker that misses this many rounds has stopped. */
 const silentRounds = 3
 const longestWarmMs = 60_000
-/** Probes time out after a second, and workers of earlier releases never report. */
+/** Probes time out after a second. */
 const probeWaitMs = 400
 /** A running fleet is not asked again for this long per worker, so that probes cost the same at any size. */
 const restPerWorkerMs = 20
@@ -88,7 +88,7 @@ export class PredictFleet {
       else if (round > 0)
         finish({
           kind: 'unknown',
-          text: `was not confirmed by ${silent} of ${workers} predict workers, which may run an earlier release`,
+          text: `was not confirmed by ${silent} of ${workers} predict workers`,
         })
     }
     const forget = (workerId: string): void => {

@@ -109,7 +109,7 @@ const unsure = step('describe', { trigger_rule: 'one_failed' })
 function arrowPortsOf(chain, { scale, settings, mode = 'auto', workers, head = {}, state = 'pending' } = {}) {
   const { plan } = parse(chain, scale, settings)
   const run = { head, plan, tasks: plan.operators.map(() => ({ state })) }
-  const fleet = { readViews: true, readArrow: true, ...workers }
+  const fleet = { readViews: true, ...workers }
   return createArrowPorts(algorithms, mode, fleet)(run, plan.operators[1])
 }
 
@@ -147,7 +147,6 @@ test.each([
   { head: { isDryRun: true } },
   { mode: 'never' },
   { workers: { readViews: false } },
-  { mode: 'always', workers: { readArrow: false } },
 ])('nothing is Arrow with %j', (options) => {
   expect(arrowPortsOf([python], options)).toBeUndefined()
 })

@@ -1,6 +1,5 @@
 /** The platform that stays after a typed command. The tests share one installation, and each begins with nothing running. */
 import { execFile, execFileSync } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -202,13 +201,8 @@ test('a command never gets a platform with other variables, settings, code or wo
   expect(new Set(platforms).size).toBe(6)
 }, 600_000)
 
-test('it gives way to migrate, backup, standalone and an earlier release', async () => {
-  for (const line of [
-    'celeriac migrate',
-    'celeriac backup ../backup',
-    // An earlier release only tries the lock, for which it writes such a draft.
-    `draft=.celeriac/pglite.lock.start.lock.${randomUUID()}; touch $draft; rm $draft`,
-  ]) {
+test('it gives way to migrate, backup and standalone', async () => {
+  for (const line of ['celeriac migrate', 'celeriac backup ../backup']) {
     await leavePlatform()
     await type(line)
     await untilNoneRuns()

@@ -95,14 +95,8 @@ export async function applyFolder(
         `celeriac apply ${shellWord(folder)}`,
       )
     const documents = dags.map(({ text, file }) => ({ source: text, file: pathWithin(root, file) }))
-    const post = (extra: object): Promise<ApplyResultView> =>
-      client.applyDags({ ...request, documents, ...more, ...extra }, { timeoutMs: applyTimeoutMs })
-    if (imports.length === 0) return post({})
-    return post({ imports: Object.fromEntries(imports) }).catch((thrown: unknown) => {
-      // A server of an earlier release refuses the field.
-      if (toFault(thrown).code === 'VALIDATION_BODY_INVALID') return post({})
-      throw thrown
-    })
+    const needed = imports.length === 0 ? {} : { imports: Object.fromEntries(imports) }
+    return client.applyDags({ ...request, documents, ...more, ...needed }, { timeoutMs: applyTimeoutMs })
   }
   const plan = await send({ dry_run: true })
   const doubts = plan.valid ? findDoubtfulPruning(plan, shown, project) : []

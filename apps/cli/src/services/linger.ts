@@ -9,7 +9,7 @@ import type { Clock } from '@celeriac/core'
 import { createScratchFolder, type ScratchFolder, type Service } from '@celeriac/runtime'
 import { idleNotePath, idleSocketName } from '@celeriac/runtime/idle-platform'
 import { once } from 'node:events'
-import { existsSync, fstatSync, openSync, statSync, watch, type FSWatcher } from 'node:fs'
+import { existsSync, fstatSync, openSync, statSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -21,8 +21,6 @@ import { forgetServer, noteServer } from '../client/admin-token-file.ts'
 const checkEveryMs = 100
 /** A socket's path has about 100 bytes, and the scratch folder adds its names. */
 const longestRootBytes = 70
-/** Every release writes such a draft when it tries one of the two locks. */
-const lockDraft = /^pglite\.lock\.(start\.lock\.)?[\da-f-]{36}$/
 
 export interface LingerOptions {
   readonly dataDir: string
@@ -46,7 +44,6 @@ export class Linger implements Service {
   #laterHolder: Socket | null = null
   #folder: ScratchFolder | null = null
   #server: Server | null = null
-  #drafts: FSWatcher | null = null
   #cancelStay = (): void => {}
   #cancelCheck = (): void => {}
   /** The descriptors stay open, so that no new file can get the same inode. */
@@ -75,7 +72,6 @@ export class Linger implements Service {
   async stop(): Promise<void> {
     this.#state = 'stopping'
     this.#cancelStay()
-    this.#drafts?.close()
     if (this.#server !== null) this.#checkFiles()
   }
 
@@ -133,18 +129,6 @@ export class Linger implements Service {
     await once(this.#server.listen(path), 'listening')
     await writeFile(idleNotePath(dataDir), path, { mode: 0o600 })
     this.#remember(idleNotePath(dataDir))
-    this.#watchDrafts()
-  }
-
-  /** Earlier releases know no socket, and would wait for the whole stay. */
-  #watchDrafts(): void {
-    try {
-      this.#drafts = watch(this.#options.dataDir, { persistent: false }, (_, name) => {
-        if (this.#state === 'idle' && lockDraft.test(name ?? '')) this.#end()
-      }).on('error', () => {})
-    } catch {
-      // The system has no watches left.
-    }
   }
 
   async #answer(socket: Socket, line: string): Promise<void> {

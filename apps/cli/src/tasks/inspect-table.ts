@@ -49,9 +49,8 @@ const taskCells = (task: TaskInfo): Row['cells'] => ({
   kwargs: shownJson(task.kwargs),
 })
 
-/** Workers say when a task began in Unix time, older ones in the time since they were started: then nothing is shown. */
 const sinceText = (start: number | null | undefined, now: number): string =>
-  typeof start !== 'number' || start < 1e9 ? '' : durationText(now - start * 1_000)
+  typeof start !== 'number' ? '' : durationText(now - start * 1_000)
 
 const tellers: Readonly<Record<Inspection, Rows>> = {
   ping: (answer) => [{ answer: shownJson(okSchema.parse(answer).ok) }],

@@ -127,8 +127,7 @@ test('a watched run that fails is exit code 1, with its error and traceback', as
 test('logs -f reads on by offset and goes over to the next attempt', async () => {
   const line = (text: string) => ({ at: '2026-11-21T00:00:00.000Z', stream: 'stdout', text })
   respond = ({ url }) => {
-    if (!url.includes('/logs'))
-      return { body: aRun({ operators: [anOperator({ id: '读', state: 'succeeded', attempt: 2 })] }) }
+    if (!url.includes('/logs')) return { body: anOperator({ id: '读', state: 'succeeded', attempt: 2 }) }
     const query = new URL(url, 'http://x').searchParams
     const attempt = Number(query.get('attempt') ?? 1)
     const offset = Number(query.get('offset'))

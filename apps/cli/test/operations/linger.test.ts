@@ -1,5 +1,4 @@
 /** `test/e2e/cli/lingering-platform.slow.ts` has the same cases with real commands on a terminal. */
-import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
@@ -73,7 +72,6 @@ test.each(
     'a command with another key': () => send('other'),
     'changed code or settings': (platform) => ((platform.inputs = 'second'), send('mine')),
     'a holder that dies': async () => (await callIdlePlatform(dataDir, 'mine')).destroy(),
-    "an earlier release's try of the lock": () => writeFileSync(at(`pglite.lock.${randomUUID()}`), ''),
   }),
 )('%s stops it', async (_, act) => {
   const platform = await startIdle()

@@ -22,7 +22,6 @@ const table = (what: Inspection, answer: unknown): string =>
 const tables: readonly (readonly [Inspection, unknown, readonly string[]])[] = [
   ['ping', { ok: 'pong' }, ['celery@one  pong']],
   ['active', [task], ['tasks.add', 'a1', '[1,2]', '1 min 40 s']],
-  ['active', [{ ...task, time_start: 12.5 }], ['tasks.add  a1']],
   ['reserved', [{ ...task, time_start: null }], ['tasks.add', 'a1']],
   ['scheduled', [{ eta: '2026-11-21T00:00:00+00:00', request: task }], ['2026-11-21T00:00:00+00:00', 'a1']],
   ['revoked', ['x', 'y'], ['celery@one  x', 'celery@one  y']],

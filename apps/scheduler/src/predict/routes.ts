@@ -50,7 +50,7 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
     },
     body: predictBody,
     answers: { 200: { description: 'One prediction per row, in order', schema: predictionSchema } },
-    errors: [...scoringErrors, 'VALIDATION_NOT_EXPLAINABLE', 'PREDICT_WORKER_OUTDATED'],
+    errors: [...scoringErrors, 'VALIDATION_NOT_EXPLAINABLE'],
     ...refusalsByModel,
     examples: {
       PredictBody: { rows: [{ mean_radius: 11.42, mean_texture: 20.38 }] },

@@ -46,7 +46,7 @@ async function startWorker({ api: { deps, broker } }: World): Promise<void> {
     noAck: true,
     onDelivery: (each) => void answer(each),
   })
-  deps.workers = () => [{ name: 'worker', queues: [topology.executorQueue('local')], queriesTables: true }]
+  deps.workers = () => [{ name: 'worker', queues: [topology.executorQueue('local')] }]
   onTestFinished(() => {
     deps.workers = workers
     return consumer.cancel()

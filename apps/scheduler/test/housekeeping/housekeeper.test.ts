@@ -115,18 +115,12 @@ test('cache pointers stay as long as their attempt, in whatever form they name i
   await put(join(prefix(1), '_cache.json'), 0)
   const relative = (attempt) => `runs/${runId}/${encodeURIComponent(operatorId)}/${attempt}`
   const roots = { a: '', b: `${artifacts().root}/`, c: 'file:///former/' }
-  for (const [folder, attempt] of [
-    ['cache/v2', 1],
-    ['cache', 2],
-  ]) {
-    await mkdir(join(root, folder), { recursive: true })
-    for (const [name, start] of Object.entries(roots))
-      await writeFile(join(root, folder, name.repeat(64)), start + relative(attempt))
-  }
+  await mkdir(join(root, 'cache/v2'), { recursive: true })
+  for (const [name, start] of Object.entries(roots))
+    await writeFile(join(root, 'cache/v2', name.repeat(64)), start + relative(1))
   await writeFile(join(root, 'cache/v2', 'd'.repeat(64)), relative(2))
-  expect(await newHousekeeper().sweepOnce()).toEqual({ removed: 4, failed: 0 })
+  expect(await newHousekeeper().sweepOnce()).toEqual({ removed: 1, failed: 0 })
   expect((await namesOf(join(root, 'cache/v2'))).map(([first]) => first)).toEqual(['a', 'b', 'c'])
-  expect(await namesOf(join(root, 'cache'))).toEqual(['v2'])
 })
 
 test('of several schedulers one sweeps per hour', async () => {

@@ -82,8 +82,6 @@ export const importCheckSchema = z.object({ names: z.array(z.string().max(200)).
 export const setAsideCommand = 'celeriac_set_aside'
 /** The control command that lets a worker run the attempt `attempt_id`, which holds a lock, for another `for_ms`. */
 export const renewLockCommand = 'celeriac_renew_lock'
-/** Names the workers that should leave a retry in the shared queue to others. */
-export const avoidHeader = 'x-celeriac-avoid'
 
 const assignmentHeader = 'x-celeriac-assignment'
 const termsSchema = z.object({ id: name, executor: name, wait_ms: amount.max(60_000) })

@@ -128,7 +128,6 @@ export const writtenInFull = {
     ...event('operator.decide', { ...decision, approved: true, comment: 'fine' }),
     ...event('operator.skip', { ...decision, queued: true }),
     'operator task': task,
-    'retried task': { ...task, headers: { ...task.headers, [contracts.avoidHeader]: [runner.worker] } },
     'operator task with forms': contracts.encodeTaskMessage(
       contracts.operatorTaskMessage(
         {

@@ -79,7 +79,6 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'preview request': requestOf(contracts.previewRequestSchema),
   'preview reply': replyOf(contracts.previewReplySchema),
   // These were first recorded for 318a9b3f.
-  'retried task': ({ headers }) => headers[contracts.avoidHeader],
   'stamped call': ({ headers }) => {
     const { time, isDeferred, instance, id } = parseIdentity(headers[callHeader], headers['id'])
     return { time, isDeferred, salt: instance.text, isBound: id !== null }

@@ -14,13 +14,12 @@ test.each(early)('every decoder that messages of %s need is tried with one', (co
   )
 })
 
-test('messages without later features are written as the first release wrote them', () => {
-  expect(written).toEqual(golden('d37ee63'))
+test.each(full)('this version reads every field that %s wrote', (commit) => {
+  expect(decodeAll(golden(commit))).toMatchObject(golden(`${commit}.read`))
 })
 
-test.each(full)('this version writes and reads every field that %s did', (commit) => {
-  expect(writtenInFull).toMatchObject(golden(commit))
-  expect(decodeAll(golden(commit))).toMatchObject(golden(`${commit}.read`))
+test('this version writes every field that the last release did', () => {
+  expect(writtenInFull).toMatchObject(golden(commits.at(-1)))
 })
 
 test('the next release will record a message for every decoder and every event', () => {

@@ -77,7 +77,7 @@ test.each<(typeof cases)[number]>(cases)(
   },
 )
 
-test('an attempt of a dry run has a version that workers of release 0.3 refuse', () => {
+test('an attempt of a dry run has version 2, and is read back', () => {
   const attempt = { ...operatorAttemptOf(decodeTaskMessage(delivered(task))), isDryRun: true } as const
   const message = encodeTaskMessage(operatorTaskMessage(attempt, { replyTo: 'q', origin: 's' }), 'q')
   expect(message.headers?.[versionHeader]).toBe(2)

@@ -274,7 +274,6 @@ export const errorCodes = {
     true,
     "The model's files are missing or damaged, or loading them failed.",
   ),
-  PREDICT_WORKER_OUTDATED: code(503, true, 'The predict worker is too old for this request; upgrade it.'),
   PREDICT_SHED: code(503, true, 'Too many predictions are waiting; try again later.'),
   STREAM_LIMIT: code(503, true, 'Too many event streams are open; try again later, or poll.'),
   INTERNAL_ERROR: code(500, false, 'A bug in Celeriac.'),

@@ -1,5 +1,5 @@
 import { refusalOf, declareMissingQueues } from '@celeriac/broker'
-import { avoidHeader, encodeRevoke } from '@celeriac/contracts'
+import { encodeRevoke } from '@celeriac/contracts'
 import { isAppError, messageOf, plainTaskExecutor } from '@celeriac/core'
 import type { Broker, TaskFailure } from '@celeriac/core'
 import { failedForGood } from '../batch/incoming.ts'
@@ -148,12 +148,7 @@ export class Outbox {
   #encode(task: ReadyAttempt): Encoded | null {
     try {
       const message = attemptMessage(task.run, task.ordinal, this.#deps)
-      if (message === null) return null
-      if (task.avoids === undefined) return { task, message }
-      return {
-        task,
-        message: { ...message, headers: { ...message.headers, [avoidHeader]: [...task.avoids] } },
-      }
+      return message === null ? null : { task, message }
     } catch (error) {
       this.#fail(task, failureOf(error))
       return null

@@ -27,8 +27,6 @@ export interface ReadyAttempt extends ReadyTask {
   readonly owner?: RunOwner | undefined
   readonly attempt: number
   readonly attemptId: string
-  /** The workers that should leave it in the shared queue. */
-  readonly avoids?: readonly string[]
 }
 
 export type AttemptRef = Pick<ReadyAttempt, 'runId' | 'ordinal' | 'attemptId'>

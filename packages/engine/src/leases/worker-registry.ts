@@ -34,8 +34,6 @@ export interface WorkerInfo {
   readonly isSetAside?: boolean | undefined
   readonly offer?: WorkerEvent['offer']
   readonly readsViews?: boolean | undefined
-  readonly readsArrow?: boolean | undefined
-  readonly queriesTables?: boolean | undefined
   readonly lastSeenAt: Instant
 }
 
@@ -87,7 +85,6 @@ export class WorkerRegistry {
   #isListening = false
   #hasHeardViewReader = false
   #noViewsUntil: Instant = 0
-  #noArrowUntil: Instant = 0
 
   constructor(deps: WorkerRegistryDeps) {
     this.#deps = deps
@@ -107,11 +104,6 @@ export class WorkerRegistry {
     return this.#isListening && this.#hasHeardViewReader && this.#deps.clock.now() >= this.#noViewsUntil
   }
 
-  /** Whether no worker that reads views is too old for Arrow. Such a worker also counts for ten minutes. */
-  get readArrow(): boolean {
-    return this.#isListening && this.#hasHeardViewReader && this.#deps.clock.now() >= this.#noArrowUntil
-  }
-
   async start(): Promise<void> {
     const { broker, topology, name } = this.#deps
     const binding = { exchange: topology.eventExchange, routingKey: 'worker.#' }
@@ -121,10 +113,7 @@ export class WorkerRegistry {
       onState: (state) => {
         this.#isListening = state === 'active'
         // No other process can join a broker inside this one.
-        if (broker.isDurable) {
-          this.#forbidViews(allHeardAfterMs)
-          this.#forbidArrow(allHeardAfterMs)
-        }
+        if (broker.isDurable) this.#forbidViews(allHeardAfterMs)
         if (this.#isListening) this.#askForHeartbeats()
       },
     })
@@ -184,19 +173,13 @@ export class WorkerRegistry {
     this.#noViewsUntil = Math.max(this.#noViewsUntil, this.#deps.clock.now() + forMs)
   }
 
-  #forbidArrow(forMs: number): void {
-    this.#noArrowUntil = Math.max(this.#noArrowUntil, this.#deps.clock.now() + forMs)
-  }
-
   /** Celery's workers do not report their queues, so any of them may take operators. */
-  #noteViewSupport({ queues, reads_views: readsViews, reads_arrow: readsArrow }: WorkerEvent): void {
+  #noteViewSupport({ queues, reads_views: readsViews }: WorkerEvent): void {
     const serves = (executor: string): boolean =>
       queues?.includes(this.#deps.topology.executorQueue(executor)) !== false
     // Only a local worker can write a view's file for a download.
     if (readsViews === true) this.#hasHeardViewReader ||= serves('local')
     else if (serves('local') || serves('dc')) this.#forbidViews(forgetAfterMs)
-    if (readsViews === true && readsArrow !== true && (serves('local') || serves('dc')))
-      this.#forbidArrow(forgetAfterMs)
   }
 
   #takeCensus() {
@@ -271,8 +254,6 @@ const knownWorker = (event: WorkerEvent, now: Instant): KnownWorker => ({
     isSetAside: event['set_aside'] === true || undefined,
     offer: event.offer,
     readsViews: event.reads_views,
-    readsArrow: event.reads_arrow,
-    queriesTables: event.queries_tables,
     software: event.sw_ident === undefined ? null : `${event.sw_ident} ${event.sw_ver ?? ''}`.trim(),
     lastSeenAt: now,
   },

@@ -75,18 +75,6 @@ test.each([
   expect(registry.readViews).toBe(true)
 })
 
-test('Arrow is allowed only ten minutes after the last event of a worker that reads only views', async () => {
-  const { clock, registry, tell } = await setup()
-  await tell('new', { queues: ['celeriac.local'], reads_views: true, reads_arrow: true })
-  await expect.poll(() => registry.readArrow).toBe(true)
-  await tell('old', { queues: ['celeriac.local'], reads_views: true, type: 'worker-offline' })
-  await expect.poll(() => registry.readArrow).toBe(false)
-  clock.advance(599_999)
-  expect([registry.readViews, registry.readArrow]).toEqual([true, false])
-  clock.advance(1)
-  expect(registry.readArrow).toBe(true)
-})
-
 test('on a shared broker, views wait until every worker can have been heard', async () => {
   const { broker, topology, clock, tell } = await setup()
   const shared = new Proxy(broker, {

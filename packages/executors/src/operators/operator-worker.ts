@@ -1,12 +1,7 @@
-import {
-  assignmentTermsOf,
-  avoidHeader,
-  isUnknownVersion,
-  type SlotCounts,
-} from '@celeriac/contracts/messages'
+import { assignmentTermsOf, isUnknownVersion, type SlotCounts } from '@celeriac/contracts/messages'
 import type { AppError, AttemptOutcome, Delivery } from '@celeriac/core'
 import { type Room, returnUnspent, Reservations, SlotConsumer } from '@celeriac/queue/worker'
-import { every, RecentMap, type Logger } from '@celeriac/runtime'
+import { every, type Logger } from '@celeriac/runtime'
 import { FreezeWatch } from './freeze-watch.ts'
 import { createQueueMeters, type TaskWorkerMetrics } from './metrics.ts'
 import { endOf, outcomeMessage } from './outcome-message.ts'
@@ -36,8 +31,6 @@ const reservedForHandOvers = 1.5
 const rememberedOutcomes = 256
 /** An attempt from the shared queue waits this long for its resources. By then its engine has heard the worker's offer. */
 const unassignedWaitMs = 500
-/** A worker leaves a retry that it has failed to others for about a minute. After that they may be gone. */
-const passing = { afterMs: 500, times: 120 }
 
 /**
  * Runs the operators of one executor queue.
@@ -57,7 +50,6 @@ export class OperatorWorker extends SlotConsumer<
   readonly executor = this.options.executor.name
   readonly queue = this.options.queue
   readonly #meters = createQueueMeters(this.options.metrics, this.executor)
-  readonly #passes = new RecentMap<string, number>(10_000)
   #isSetAside = false
   #freezes?: FreezeWatch
   /** The last attempt to end, or one that runs, was handed over. */
@@ -240,22 +232,8 @@ export class OperatorWorker extends SlotConsumer<
     if (placed === undefined || !call.isLeasable || call.answer === null) return this.reserve(running)
     const terms = assignmentTermsOf(delivery)
     if (terms !== null) placed.add(running, this, terms.wait_ms)
-    else if (this.#shouldPass(running)) this.#passOn(running)
     else if (placed.capacity && call.attempt.resources) placed.add(running, this, unassignedWaitMs)
     else this.reserve(running)
-  }
-
-  #shouldPass({ id, worker, deliveries: [{ headers }] }: RunningAttempt): boolean {
-    const avoided = headers?.[avoidHeader]
-    return Array.isArray(avoided) && avoided.includes(worker) && (this.#passes.get(id) ?? 0) < passing.times
-  }
-
-  /** The delay keeps the message from circling while the other workers are busy. */
-  #passOn(running: RunningAttempt): void {
-    this.#passes.set(running.id, (this.#passes.get(running.id) ?? 0) + 1)
-    running.cancelTimer = this.options.clock.after(passing.afterMs, () =>
-      this.giveBackWaiting((task) => task === running),
-    )
   }
 
   get #leases(): number {

@@ -73,14 +73,6 @@ def test_the_cache_hits_after_a_move_and_points_into_the_new_run(old):
     assert results[2].sidecar()["transforms"] == [results[1].out(1)["uri"]]
 
 
-def test_a_pointer_of_an_earlier_release_explains_a_miss(old):
-    run(old, FIRST, "read_file", {"data_id": "1"})
-    for pointer in (old.root / "cache/v2").iterdir():
-        (old.root / "cache" / pointer.name).write_text(f"{old.uri}/{pointer.read_text()}")
-        pointer.unlink()
-    assert run(move(old), SECOND, "read_file", {"data_id": "1"}).raw["reuse"]["run"] == FIRST
-
-
 def test_relative_references_are_read_but_released_readers_never_meet_one(old):
     read, scaled, model = train(old, FIRST)
     written = model.sidecar()

@@ -39,8 +39,8 @@ def test_a_replacement_appends_nothing_that_its_original_has(db, original):
     assert db.sql("SELECT * FROM t") == [(1,)]
 
 
-def test_neither_the_original_nor_an_older_worker_appends_what_a_replacement_has(db):
-    for fields in (doing("second", 1), released("second"), doing("first", 2, version=4)):
+def test_the_original_appends_nothing_that_a_replacement_has(db):
+    for fields in (doing("second", 1), doing("second", 1), doing("first", 2, version=4)):
         write(db, 1, fields)
     assert db.sql("SELECT * FROM t") == [(1,)]
 

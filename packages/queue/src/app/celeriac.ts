@@ -335,7 +335,6 @@ export class Celeriac {
   }
 
   async #revoke(taskIds: readonly string[], options: RevokeOptions): Promise<void> {
-    await this.#connections.revocations.recordForOlderWorkers(taskIds)
     await this.control.revoke(taskIds, options)
   }
 }

@@ -33,9 +33,11 @@ export function createIdentifier(clock: object): Identifier {
     const time = keepsTime ? given : (latest.time = Math.max(now, latest.time + tickMs))
     const headers: Record<string, TaskValue> = Object.assign({}, call.headers)
     headers[callHeader] = writeIdentity({ time, isDeferred, instance, id: call.id })
-    // Workers of 0.4 read only these two.
-    if (instance.appliedAt !== null) headers[madeHeader] = instance.appliedAt.toFixed(4)
-    if (isLimited && time !== null) headers[sentHeader] = time.toFixed(4)
+    // A handler may pass its headers on. With this one, they do not make the next call a replacement too.
+    if (instance.appliedAt !== null && replacesHeader in headers)
+      headers[madeHeader] = instance.appliedAt.toFixed(4)
+    // A time that was passed on in this way would take precedence over the call's own.
+    if (isLimited && time !== null && sentHeader in headers) delete headers[sentHeader]
     return headers
   }
 }

@@ -4,13 +4,13 @@ import type { Instant } from '@celeriac/core'
 import { z } from 'zod'
 import { parseJsonHeader } from '../json-header.ts'
 
-/** Release 0.4 writes and reads the time of a limited call here. Programs may set it too, so it takes precedence. */
+/** Calls that releases up to 0.6.0 sent hold their time here. Programs may set it too, so it takes precedence. */
 export const sentHeader = 'celeriac_debounce_sent'
 
 /** Holds a {@link CallNote} as JSON. */
 export const noteHeader = 'celeriac_limits'
 
-/** Workers of 0.3 read and write the first five fields too. Times are by the store's clock unless they say otherwise. */
+/** Times are by the store's clock unless they say otherwise. */
 const noteSchema = z.object({
   /** A copy of the message under another id, such as a retry from the history, is a new call and ignores the note. */
   id: z.string(),

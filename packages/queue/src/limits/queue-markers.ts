@@ -7,7 +7,7 @@ import type { LimitedCall } from './limited-call.ts'
 import type { StoreLink } from './store-link.ts'
 import { entryPrefixOf } from './stored-call.ts'
 
-/** Holds `probe TOKEN` or `reject TOKEN`. A worker of 0.3 runs such a message, which is only a repeat. */
+/** Holds `probe TOKEN` or `reject TOKEN`. */
 export const markerHeader = 'celeriac_marker'
 
 const dayMs = 86_400_000

@@ -1,6 +1,6 @@
 /**
- * A record is a revocation in the form of a result, and expires with the results. Version 0.3.0 reads and writes no other
- * form, and the Django backend has no other. Workers look for a record only before a task that has waited. It has an id of
+ * A record is a revocation in the form of a result, and expires with the results. The Django backend has no other
+ * form, and applications up to 0.6.0 wrote one in every backend. Workers look for a record only before a task that has waited. It has an id of
  * its own, because a revoked task that is already running still ends with its own result.
  */
 import { encodeException, TaskRevokedError } from '@celeriac/celery'

@@ -86,17 +86,6 @@ export class AppRevocations {
     return (await (await this.#openStore())?.find(id)) ?? null
   }
 
-  /** Writes the records that workers of 0.3 read. Call it before `revoke`, so that they cover no later call. Never rejects. */
-  async recordForOlderWorkers(ids: readonly string[]): Promise<void> {
-    const { backend, startedBackend } = this.#connections
-    if (!isSharedBackend(backend) || backend.openRevocations === undefined) return
-    try {
-      await recordRevocations(await startedBackend.get(), ids, this.#clock.now())
-    } catch (err) {
-      this.#logger.debug({ err }, 'a revocation was not stored for older workers')
-    }
-  }
-
   /**
    * Sends a call in place of the earlier calls with its id. The new call goes first, so that a crash in between leaves both
    * calls and not neither. `send` gets the time of the new call.

@@ -7,7 +7,7 @@ import type { Instant } from '@celeriac/core'
 import { z } from 'zod'
 import { parseJsonHeader } from '../json-header.ts'
 
-/** Holds when a call was applied, if its instance does not say. Release 0.4 reads only this. */
+/** Holds when a call was applied, if its instance does not say. */
 export const madeHeader = 'celeriac_made'
 
 /** Marks a call that takes the place of the earlier calls with its id. */

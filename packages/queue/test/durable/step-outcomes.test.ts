@@ -142,7 +142,7 @@ it('gives back the types of a value that JSON changes', async () => {
   expect(ran).toStrictEqual(Array(2).fill([value, 5n, 'a:b']))
 })
 
-it('writes only records that a worker of 0.5.0 reads as their steps, or ignores', async () => {
+it('writes only records that a worker of the last release reads', async () => {
   const { limits, start } = await setup(async ({ step }) => {
     await setImmediate().then(() => setImmediate())
     await step('a', fail('no'), { retries: 1, retryJitter: false })

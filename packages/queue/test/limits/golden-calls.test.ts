@@ -3,8 +3,9 @@ import { callKeyOf, readIdentity, readTask } from '@celeriac/celery'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { identifyReceived } from '../../src/identity/identify-calls.ts'
+import { readTimes } from '../../src/limits/call-note.ts'
 import { copyIdOf } from '../../src/result/own-results.ts'
-import { readEarlierIds } from '../../src/revocation/call-time.ts'
+import { madeAt as readMadeAt, readEarlierIds } from '../../src/revocation/call-time.ts'
 import { limitedApp } from './limited-app.ts'
 
 const madeAt = 1_700_000_000_000
@@ -118,12 +119,18 @@ test('a retry names the earlier ids of its call', () => {
   expect(readEarlierIds({ id: 'its child', headers })).toBeNull()
 })
 
-test('a call still has the headers that workers of 0.4 read', async () => {
+test.each([
+  ['no headers', {}],
+  ['the headers of a stored call', { celeriac_made: '1.0000', celeriac_debounce_sent: '1.0000' }],
+])('a call that is sent with %s has its own times', async (_, headers) => {
   const { app, clock, startWorker, pass } = await limitedApp()
-  const task = app.task('t', z.tuple([]), (_, { request }) => request.headers, { concurrency: { max: 1 } })
-  const time = clock.now().toFixed(4)
-  const result = await task.applyAsync({ taskId: 'album' })
+  const task = app.task('t', z.tuple([]), (_args, { request }) => request.headers, {
+    concurrency: { max: 1 },
+  })
+  const time = clock.now()
+  const result = await task.applyAsync({ taskId: 'album', headers })
   await startWorker()
   await pass(1_000)
-  expect(await result.get()).toMatchObject({ celeriac_made: time, celeriac_debounce_sent: time })
+  const call = { id: 'album', eta: null, headers: await result.get() }
+  expect([readTimes(call).madeAt, readMadeAt(call)]).toEqual([time, time])
 })

@@ -3,28 +3,14 @@ import { AppError, type Delivery } from '@celeriac/core'
 import type { Batch } from './call-lane.ts'
 
 /** Reads a worker's answer to a message. Throws if it is malformed, or does not answer what was asked. */
-export function readBatchAnswer({ lane, rows }: Batch, delivery: Delivery): PredictOutcome {
+export function readBatchAnswer({ rows }: Batch, delivery: Delivery): PredictOutcome {
   const answer = decodePredictAnswer(delivery)
-  if (lane.explain && isFromOlderWorker(answer))
-    throw new AppError(
-      'PREDICT_WORKER_OUTDATED',
-      'a predict worker of an earlier release cannot explain predictions; upgrade all predict workers',
-    )
   if (answer.kind === 'predictions' && answer.predictions.length !== rows)
     throw new AppError('INTERNAL_ERROR', 'the worker has not answered every row', {
       details: { rows, predictions: answer.predictions.length },
     })
   return answer
 }
-
-/**
- * An older worker refuses the name of the task; a missing library has the same code, but names no task. A current
- * worker with an older Python package answers without explanations.
- */
-const isFromOlderWorker = (answer: PredictOutcome): boolean =>
-  answer.kind === 'failure'
-    ? answer.error.code === 'TASK_ALGORITHM_NOT_FOUND' && 'task' in answer.error.details
-    : answer.predictions[0]?.['explanation'] === undefined
 
 /** Gives each call of the message the predictions for its own rows. */
 export function settleCalls(

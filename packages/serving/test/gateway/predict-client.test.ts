@@ -229,11 +229,3 @@ test('explanations are a task of their own, and share no message with plain pred
     'celeriac.predict',
   ])
 })
-
-test.each<[string, (call: GivenCall) => void]>([
-  ['refuses the task', ({ fail, message }) => fail('TASK_ALGORITHM_NOT_FOUND', { task: message.task })],
-  ['leaves the explanations out', answerAll],
-])('an older worker that %s is named as the cause', async (_, onCall) => {
-  const { call } = await setupClient(onCall)
-  await expect(call(numbers(1), { explain: true })).rejects.toMatchObject({ code: 'PREDICT_WORKER_OUTDATED' })
-})

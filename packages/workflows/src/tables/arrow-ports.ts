@@ -37,17 +37,17 @@ function findArrowPorts(plan: DagPlan, algorithms: AlgorithmCatalog) {
 }
 
 /**
- * Returns the engine's `arrowPorts`, which gives undefined while an older worker may run operators. Like views, Arrow is
+ * Returns the engine's `arrowPorts`, which gives undefined while a stock Celery worker may run operators. Like views, Arrow is
  * not for a child run, whose plan does not show who reads its output. A dry run may leave out any reader.
  */
 export function createArrowPorts(
   algorithms: AlgorithmCatalog,
   mode: TableViewMode,
-  workers: { readonly readViews: boolean; readonly readArrow: boolean },
+  workers: { readonly readViews: boolean },
 ): (run: Pick<Run, 'head' | 'plan' | 'tasks'>, operator: PlanOperator) => readonly number[] | undefined {
   const known = new WeakMap<DagPlan, ReturnType<typeof findArrowPorts>>()
   return ({ head, plan, tasks }, operator) => {
-    if (mode === 'never' || !workers.readArrow || (mode === 'auto' && !workers.readViews)) return undefined
+    if (mode === 'never' || (mode === 'auto' && !workers.readViews)) return undefined
     if (head.parent || head.isDryRun || operator.materialize || !isOurs(operator)) return undefined
     if (!known.has(plan)) known.set(plan, findArrowPorts(plan, algorithms))
     // A partial run has skipped the operators that it leaves out.

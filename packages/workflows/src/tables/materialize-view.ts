@@ -71,20 +71,11 @@ export async function materializeTaken(
   deps: MaterializeDeps & { readonly algorithms: AlgorithmCatalog },
 ): Promise<void> {
   const written = findWrittenPorts(plan, deps.algorithms)
-  const hasOlderWorker = rankWorkers('', deps).some(({ readsArrow }) => !readsArrow)
   for (const { ordinal, result } of settled)
     for (const [port, { type, uri }] of Object.entries(result.outputs)) {
-      if (type !== 'Table') continue
-      const isNeeded =
-        written[ordinal]?.has(Number(port)) || (hasOlderWorker && (await lacksParquetBase(uri, deps)))
-      if (isNeeded) await materializeView(uri, deps, `the output of ${plan.operators[ordinal]?.id}`)
+      if (type === 'Table' && written[ordinal]?.has(Number(port)))
+        await materializeView(uri, deps, `the output of ${plan.operators[ordinal]?.id}`)
     }
-}
-
-async function lacksParquetBase(uri: string, { artifacts }: MaterializeDeps): Promise<boolean> {
-  if (findArrowHash(await unlessUnreadable(readSidecar(uri, artifacts), {})) === null) return false
-  const { store, key } = locateFile(`${uri}/_view`, 'base.parquet', artifacts)
-  return (await store.head(key)) === null
 }
 
 async function askWorker(

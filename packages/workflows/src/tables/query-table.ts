@@ -61,7 +61,7 @@ export async function queryTable(
   deps: TableWorkerDeps,
 ): Promise<unknown> {
   const workers = rankWorkers(source.uri, deps)
-  const [first, second] = workers.filter(({ queriesTables, paused }) => queriesTables && paused === undefined)
+  const [first, second] = workers.filter(({ paused }) => paused === undefined)
   if (first === undefined)
     throw new AppError(
       'EXECUTOR_UNAVAILABLE',
@@ -113,10 +113,8 @@ function readReply({ name }: WorkerInfo, reply: TableQueryReply | undefined): un
   throw new AppError('EXECUTOR_UNAVAILABLE', `${name} could not prepare the table: ${reply.message}`)
 }
 
-function describeAbsence(workers: readonly WorkerInfo[]): string {
-  const paused = workers.find(({ queriesTables }) => queriesTables)
-  if (paused !== undefined) return `${paused.name} is paused: ${paused.paused}`
-  return workers[0] === undefined
+function describeAbsence([paused]: readonly WorkerInfo[]): string {
+  return paused === undefined
     ? 'none is running the executor local; start one with `celeriac worker`'
-    : `${workers[0].name} is too old for them; upgrade it`
+    : `${paused.name} is paused: ${paused.paused}`
 }

@@ -24,9 +24,7 @@ const transitS = 5
 /** Lists the workers of the executor local. Every scheduler gets the same order, so that work on a table is done once. */
 export function rankWorkers(uri: string, { workers, topology }: TableWorkerDeps): WorkerInfo[] {
   const queue = topology.executorQueue('local')
-  // An older worker cannot read a table that is still Arrow, so it comes last.
-  const rank = ({ name, readsArrow }: WorkerInfo): string =>
-    (readsArrow ? '0' : '1') +
+  const rank = ({ name }: WorkerInfo): string =>
     createHash('sha256')
       .update(name + uri)
       .digest('hex')

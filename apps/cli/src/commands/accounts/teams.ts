@@ -36,14 +36,10 @@ export const teamCommands: AddCommands = (program, { io }) => {
     json: 'team',
   })
     .examples('celeriac teams add risk', 'celeriac teams add risk --private')
-    .option('--private', 'let only its members read its data; upgrade every scheduler and worker first')
+    .option('--private', 'let only its members read its data')
     .option('--no-private', 'let everyone read its data again')
     .action(async (name: string, flags: RemoteFlags & { readonly private?: boolean }) => {
       const team = await (await connect(flags)).addTeam(name, { private: flags.private })
-      if (flags.private && !team.private)
-        throw usageFault(
-          `the team ${name} is not private, because this scheduler is too old; upgrade it, and try again`,
-        )
       printResult(
         io,
         flags,

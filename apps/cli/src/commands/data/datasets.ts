@@ -140,7 +140,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .argument('<dataset>', 'name or id of the data set')
     .action(async (id: string, flags: RemoteFlags) => {
       const client = await connect(flags)
-      // An older server cannot list the readers, and the removal reports any other fault itself.
+      // The removal reports any fault itself.
       const readers = flags.json === true ? null : await client.getDatasetReaders(id).catch(() => null)
       const dataset = await client.deleteDataset(id)
       for (const name of readers?.dags ?? [])

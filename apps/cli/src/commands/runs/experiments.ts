@@ -1,4 +1,4 @@
-import { ApiError, mergeExperimentPages, type Client, type QueryOf } from '@celeriac/client'
+import { mergeExperimentPages, type Client, type QueryOf } from '@celeriac/client'
 import type { ExperimentPageView, ExperimentView, RunAnnotationsView } from '@celeriac/contracts/http'
 import { groupByLabel, measuredLabel, runStates, type RunState } from '@celeriac/core'
 import { Option } from 'commander'
@@ -82,21 +82,16 @@ export const experimentCommands: AddCommands = (program, cli) => {
 const mostPages = 100
 
 async function readAllRuns(client: Client, query: QueryOf<'listExperiments'>): Promise<ExperimentPageView> {
-  // Servers of 0.3 refuse `mergeable`, so it is sent only when one page is not enough.
+  // Usually one page is enough, and nothing has to be merged.
   const first = await client.listExperiments(query)
   if (first.next_cursor === null) return first
   const pages: ExperimentPageView[] = []
   let { cursor } = query
-  try {
-    do {
-      const page = await client.listExperiments({ ...query, mergeable: true, cursor })
-      pages.push(page)
-      cursor = page.next_cursor ?? undefined
-    } while (cursor !== undefined && pages.length < mostPages)
-  } catch (error) {
-    if (error instanceof ApiError && [400, 422].includes(error.status)) return first
-    throw error
-  }
+  do {
+    const page = await client.listExperiments({ ...query, mergeable: true, cursor })
+    pages.push(page)
+    cursor = page.next_cursor ?? undefined
+  } while (cursor !== undefined && pages.length < mostPages)
   return mergeExperimentPages(pages)
 }
 

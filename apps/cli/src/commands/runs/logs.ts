@@ -117,11 +117,7 @@ async function nextAttempt(
 ): Promise<number | null> {
   for (;;) {
     const askedAt = Date.now()
-    // Only items need the newer route, so this still works against an older scheduler.
-    const run = await client.getRun(key.runId)
-    const operator =
-      run.operators.find((candidate) => candidate.id === key.operatorId) ??
-      (await client.getOperator(key.runId, key.operatorId))
+    const operator = await client.getOperator(key.runId, key.operatorId)
     if (operator.attempt > attempt) return attempt + 1
     if (isFinalTaskState(operator.state)) return null
     await delay(Math.max(followMs, (Date.now() - askedAt) * restFactor), undefined, { signal })

@@ -2,9 +2,7 @@ import type { QueueListView, QueueView, WorkersQuery } from '@celeriac/contracts
 import { Option } from 'commander'
 import { printResult, type AddCommands, type RemoteFlags } from '../../cli.ts'
 import { connect } from '../../client/connect.ts'
-import { readTaskBrokerState } from '../../client/task-broker-state.ts'
 import { defineClientCommand } from '../../define-command.ts'
-import { usageFault } from '../../cli-fault.ts'
 import { legible } from '../../output/legible.ts'
 import { renderTable } from '../../output/table.ts'
 import { addPauseCommands } from './worker-pauses.ts'
@@ -68,8 +66,6 @@ export const fleetCommands: AddCommands = (program, { io }) => {
       const selection = { search, state, queue, host, label, cursor, group_by: groupBy }
       const list = await (await connect(flags)).listWorkers({ ...selection, limit })
       const { summary, next_cursor: next = null } = list
-      if (summary === undefined && Object.values(selection).some((value) => value !== undefined))
-        throw usageFault('this scheduler is too old to filter or group workers; leave out these options')
       // Silent workers come last, and are listed only on request.
       const hasMore = next !== null && (state === 'silent' || list.gone.length === 0)
       const isFiltered = [search, state, queue, host, label].some((value) => value !== undefined)
@@ -110,9 +106,6 @@ export const fleetCommands: AddCommands = (program, { io }) => {
       if (flags.json === true) return
       const omitted = list.items.length - shown.length
       if (omitted > 0) io.err(`empty queues of the DAG engine: ${omitted}; --all lists them`)
-      // An older scheduler lists the engine's queues only, and says nothing about its brokers.
-      if (brokers.length > 0) for (const warning of queueWarnings(list)) io.err(legible(warning))
-      else if ((await readTaskBrokerState(client)) !== null)
-        io.err('the queues of the task broker are not listed; see waiting calls with `celeriac task list`')
+      for (const warning of queueWarnings(list)) io.err(legible(warning))
     })
 }

@@ -24,7 +24,7 @@ const listenMs = 1_500
 /** A fleet sends a heartbeat about every second, so after this much silence the scheduler has missed some. */
 const silenceMs = 3_000
 
-interface Selection extends Pick<ReadyAttempt, 'avoids'> {
+interface Selection {
   readonly offers: readonly Offer[]
   /** The shared queue is no option. */
   readonly isRestricted: boolean
@@ -183,19 +183,19 @@ export class Placement {
       return false
     const selection = this.#selectWorkers(entry, demand)
     if (selection === null) return false
-    const { offers, isRestricted, avoids } = selection
+    const { offers, isRestricted } = selection
     const levelWaitMs = home === null ? 0 : localityWaitMs(home.bytes, this.#assignments.usualMs(entry))
     const request = { demand, isRestricted, home, levelWaitMs, waitedMs: clock.now() - since, declines }
     const choice = chooseWorker(request, this.#assignments.candidates(offers, entry))
     if (choice.kind === 'assigned') this.#assignments.send(entry, choice)
-    else if (choice.kind === 'shared') shared.push(avoids ? { ...entry, avoids } : entry)
+    else if (choice.kind === 'shared') shared.push(entry)
     else if (choice.kind === 'fits_nowhere') this.#warnOfUnfitting(entry)
     return choice.kind === 'assigned' || choice.kind === 'shared'
   }
 
   /** Finds the fitting workers of the best rank. Returns null if better ones may be heard in a moment. */
   #selectWorkers(entry: PlacementEntry, demand: Resources | null): Selection | null {
-    const { executor, connections, failedOn, since } = entry
+    const { connections, failedOn, since } = entry
     const waitedMs = this.#deps.clock.now() - since
     // A frozen scheduler hears no worker, however long the attempt waits meanwhile.
     const listenedMs = Math.min(waitedMs, this.#deps.clock.now() - this.#thawedAt)
@@ -220,8 +220,6 @@ export class Placement {
       // The shared queue could also bring a retry to a worker that is on trial.
       const isSteered = isUntried || (rank === 'failed_it' && this.health.hasSuspects)
       if (offers.length > 0) return { offers, isRestricted: !mayShare || isSteered }
-      if (isUntried && mayShare && this.health.hasUnassignable(executor, accepts))
-        return { offers, isRestricted: false, avoids: failedOn }
       if (awaitsWorkers) return null
     }
     return { offers: [], isRestricted: !mayShare }

@@ -66,10 +66,6 @@ export class WorkerHealth {
   readonly #offers: Offers
   readonly #records = new RecentMap<string, WorkerRecord>(rememberedWorkers)
   readonly #suspects = new Map<string, Suspect>()
-  /** Workers up to 0.4.0 that declare nothing make no offer, so only the shared queue reaches them. */
-  readonly #unassignable = new RecentMap<string, { executors: string[]; lapsesAt: Instant }>(
-    rememberedWorkers,
-  )
   #stopReviews?: () => void
 
   constructor(deps: EngineDeps, offers: Offers) {
@@ -103,21 +99,8 @@ export class WorkerHealth {
     return (worker) => rankWorker(locate(worker), this.#standingOf(worker), attempt)
   }
 
-  /** Whether an accepted worker of the executor can be reached only through the shared queue. */
-  hasUnassignable(executor: string, accepts: (worker: string) => boolean): boolean {
-    const now = this.#deps.clock.now()
-    for (const [worker, { executors, lapsesAt }] of this.#unassignable) {
-      if (lapsesAt <= now) this.#unassignable.delete(worker)
-      else if (executors.includes(executor) && accepts(worker)) return true
-    }
-    return false
-  }
-
-  heard({ hostname: worker, offer, slots = {}, paused, set_aside: isSetAside, freq = 1 }: WorkerEvent): void {
+  heard({ hostname: worker, paused, set_aside: isSetAside, freq = 1 }: WorkerEvent): void {
     const lapsesAt = this.#deps.clock.now() + missedBeats * freq * 1_000
-    const executors = offer === undefined && paused === undefined ? Object.keys(slots) : []
-    if (executors.length > 0) this.#unassignable.set(worker, { executors, lapsesAt })
-    else this.#unassignable.delete(worker)
     const suspect = this.#suspects.get(worker)
     if (isSetAside === true) {
       const terms = (suspect?.terms ?? 1) + Number(suspect?.state === 'on_trial')
@@ -212,8 +195,6 @@ export class WorkerHealth {
   }
 
   #listExecutors(worker: string): readonly string[] {
-    const other = this.#unassignable.get(worker)
-    if (other !== undefined && other.lapsesAt > this.#deps.clock.now()) return other.executors
     return [...(this.#offers.of(worker)?.slots.keys() ?? [])]
   }
 
@@ -223,7 +204,6 @@ export class WorkerHealth {
     const isOther = (name: string): boolean => name !== worker && this.#standingOf(name) !== 'set_aside'
     return this.#listExecutors(worker).some(
       (executor) =>
-        !this.hasUnassignable(executor, isOther) &&
         this.#offers.shortlist({ executor, attemptId: '', home: null }, (offer) => isOther(offer.worker))
           .length === 0,
     )

@@ -1,4 +1,4 @@
-"""The scheduler answers this operator from its database. Only one of an earlier release sends it to a worker."""
+"""The scheduler answers this operator from its database. The registry lists only manifests that have a module."""
 
 from __future__ import annotations
 
@@ -7,4 +7,4 @@ from ..errors import InvalidParams
 
 
 def run(ctx: Context) -> None:
-    raise InvalidParams("the scheduler of this run is too old for last_value; upgrade every scheduler, and rerun it")
+    raise InvalidParams("only a scheduler can answer last_value; run it as part of a DAG")

@@ -38,7 +38,7 @@ class Work:
             return hashlib.sha256(identity.encode()).hexdigest()
 
         self.id = hash_id(work, operator)
-        # Release 0.3 keeps each receipt under the run that writes it.
+        # Users' databases still hold receipts of release 0.3, each under the run that wrote it.
         self.own_id = hash_id(own, ctx.operator_id)
         self.former_operator: str = work.get("former_operator", ctx.operator_id)
         former = [hash_id(run, self.former_operator) for run in work.get("former", ())]

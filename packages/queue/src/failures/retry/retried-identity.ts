@@ -57,8 +57,6 @@ export function identifyRetry(failed: FailedIdentity, id: string, resending: Res
   return {
     ...pick(headers, dueHeader, takesFailureHeader),
     ...resumeHolds({ id: taskId, headers }),
-    // Workers of 0.5 read this time. With the original time, they would answer a unique call's retry with its old failure.
-    [sentHeader]: now.toFixed(4),
     [callHeader]: writeIdentity({ time, isDeferred, id }),
     [earlierIdsHeader]: writeEarlierIds(old, id, resending),
   }

@@ -79,10 +79,7 @@ class Receipt:
 
     def insert(self, content: str, rows: int) -> None:
         work = self._work
-        # A worker of release 0.3 may take the next attempt, and looks only under the run's own id.
-        if work.own_id != self.id and work.own_id in self._versions:
-            self._delete(work.own_id)
-        versions = {work.own_id: work.run_version, self.id: work.choose_version(self._versions.get(self.id, 0))}
+        versions = {self.id: work.choose_version(self._versions.get(self.id, 0))}
         versions |= dict.fromkeys(work.lasting_ids, work.run_version)
         for receipt_id, version in versions.items():
             self.insert_row(receipt_id, version, content, rows)

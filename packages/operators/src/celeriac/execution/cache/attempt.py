@@ -112,8 +112,7 @@ class CachedAttempt:
             return None
 
     def _miss(self) -> dict[str, Any]:
-        folders = (entries.POINTERS, entries.OLD_POINTERS)
-        found = (entries.find(self._root, name, folder) for name in self._last_names for folder in folders)
+        found = (entries.find(self._root, name) for name in self._last_names)
         last = next(filter(None, found), None)
         if last is None:
             return {"kind": "miss"}

@@ -2,7 +2,6 @@
 
 runs/<run>/<operator>/<attempt>/_cache.json   an entry, committed together with the outputs that it describes
 cache/v2/<hash>                               such an attempt, relative to the root; schedulers remove dead pointers
-cache/<hash>                                  the same as a URI, from workers up to 0.2; read only to explain a miss
 
 On an object store, `<attempt>` includes the folder of the execution that committed.
 """
@@ -21,7 +20,7 @@ from .code import Modules
 from .contents import digest, file_digest
 
 ENTRY_FILE = "_cache.json"
-POINTERS, OLD_POINTERS = "cache/v2", "cache"
+POINTERS = "cache/v2"
 
 
 class Entry(NamedTuple):
@@ -35,10 +34,10 @@ class Entry(NamedTuple):
     result: dict[str, Any]
 
 
-def find(artifact_root: str, name: Any, folder: str = POINTERS) -> Entry | None:
+def find(artifact_root: str, name: Any) -> Entry | None:
     """The entry that was last filed under `name`, unless it is gone or cannot be read."""
     try:
-        pointer = storage.read_bytes(_pointer(artifact_root, folder, name)).decode()
+        pointer = storage.read_bytes(_pointer(artifact_root, name)).decode()
         relative = references.make_relative(references.resolve(pointer, artifact_root), artifact_root)
         if not relative.startswith("runs/"):
             return None
@@ -48,7 +47,7 @@ def find(artifact_root: str, name: Any, folder: str = POINTERS) -> Entry | None:
 
 
 def file_under(artifact_root: str, name: Any, prefix: str) -> None:
-    store, key = storage.locate(_pointer(artifact_root, POINTERS, name))
+    store, key = storage.locate(_pointer(artifact_root, name))
     store.put(key, references.make_relative(prefix, artifact_root).encode(), durable=False)
 
 
@@ -113,5 +112,5 @@ def _require_intact(table: TableArtifact, entry: Entry) -> None:
         raise ValueError(f"{table.uri} was changed")
 
 
-def _pointer(artifact_root: str, folder: str, name: Any) -> str:
-    return uris.join(artifact_root, folder, digest(name).removeprefix("sha256:"))
+def _pointer(artifact_root: str, name: Any) -> str:
+    return uris.join(artifact_root, POINTERS, digest(name).removeprefix("sha256:"))
