@@ -60,8 +60,18 @@ if (args.includes('--help') && !['growth', 'label-encoding', 'python-tasks'].inc
 ensurePackages()
 build()
 if (name === 'compute' || name === 'label-encoding') runOnClusters()
-const python = await ensurePython({ root, log: console.error })
+// These compare with Celery, which only the tests' environment has. The other peers get environments of their own.
+const needsCelery = ['headline', 'tasks', 'python-tasks'].includes(name)
+const python = await ensurePython({ log: console.error, test: needsCelery })
 const { ensureServices, isGiven, openServers } = await import('./services.mjs')
+// `fleet` and `growth` start servers of their own, whichever are given. `psql` comes with `pg_dump`.
+const systemNeeds = {
+  fleet: ['RabbitMQ', 'PostgreSQL'],
+  growth: ['RabbitMQ', 'PostgreSQL'],
+  sql: ['pg_dump'],
+  apply: ['git'],
+}
+ensureInstalled(systemNeeds[name] ?? [])
 const isEmbedded = ['apply', 'training', 'start', 'steps', 'masking', 'fleet'].includes(name)
 const services = name === 'start' ? await ensureRedis() : isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
