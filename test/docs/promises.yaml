@@ -11,7 +11,7 @@ pages:
       - says: [Celeriac finishes, CI tests the promises]
         tests:
           - test/chaos/ledger.chaos.ts > with workers, schedulers and the broker broken, every run ends right and every operator takes effect once
-          - test/simulation/test/seeds.itest.ts > the first seeds violate nothing
+          - test/simulation/test/seeds.itest.ts > a few dozen seeds violate nothing
           - test/model-check/explore.itest.ts > within the small bounds every property of hand-over and takeover holds
       - says: [Accepted work is stored]
         tests:
@@ -539,7 +539,7 @@ pages:
           - apps/scheduler/test/accounts/accounts.itest.ts > too many wrong passwords are throttled with a time to wait; other users and addresses are not
           - test/deploy/alerts.test.ts > %s has a rule test that fires it and one that keeps it quiet
           - apps/scheduler/test/accounts/stored-secrets.itest.ts > a stored token keeps working while the logins of its user are throttled
-          - test/deploy/http-alerts.journey.ts > CeleriacLoginsFailing fires and stays quiet as its rule tests say
+          - test/deploy/http-alerts.journey.ts > CeleriacLoginsFailing and the other HTTP alerts fire and stay quiet as their rule tests say
       - says: [The audit log]
         tests:
           - apps/scheduler/test/accounts/stored-secrets.itest.ts > a change is in the audit log when it is answered, and its entry cannot be edited
@@ -599,7 +599,6 @@ pages:
           - 'Automatic retries | The call is'
           - 'Revocations | A call that has not started'
           - 'A reused id | The answer'
-          - 'Workers of 0.5.0 | They write no records'
         tests:
           - packages/queue/test/lookup/find-call.test.ts
       - says:
