@@ -151,17 +151,6 @@ describe.each(['tasks', 'full'] as const)('the %s package', (kind) => {
     expect((await node('web/request.cjs', env)).stdout).toMatch(/^"[\da-f-]{36}"$/m)
   }, 900_000)
 
-  test('reloads the TypeScript tasks of a CommonJS project on several versions of Node.js', async () => {
-    const env = { ...(await redisEnvironment()), NODE_OPTIONS: '--import tsx' }
-    const programs = [process.execPath, ...ensureOtherNodes({ tier: 'full' }).map((other) => other.program)]
-    // The packages share the code that reloads, so they take turns.
-    for (const program of programs.filter((_, index) => index % 2 === (kind === 'full' ? 0 : 1)))
-      await checkWatching(projects, project, env, program)
-  }, 900_000)
-
-  // Both packages have the same code for these, and install.journey.ts loads the full one as CommonJS.
-  if (kind === 'full') return
-
   test('works in NestJS with CommonJS, and in its Jest tests', async () => {
     const env = await redisEnvironment()
     await node('node_modules/.bin/tsc')
@@ -176,4 +165,12 @@ describe.each(['tasks', 'full'] as const)('the %s package', (kind) => {
     const { stdout } = await node('outbox.mjs', { ...(await redisEnvironment()), DATABASE: database.url })
     expect(stdout).toBe('refused,kysely,refused,knex,refused,postgres\n')
   }, 300_000)
+
+  test('reloads the TypeScript tasks of a CommonJS project on several versions of Node.js', async () => {
+    const env = { ...(await redisEnvironment()), NODE_OPTIONS: '--import tsx' }
+    const programs = [process.execPath, ...ensureOtherNodes({ tier: 'full' }).map((other) => other.program)]
+    // The packages share the code that reloads, so they take turns.
+    for (const program of programs.filter((_, index) => index % 2 === (kind === 'full' ? 0 : 1)))
+      await checkWatching(projects, project, env, program)
+  }, 900_000)
 })

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { testedBroker } from './stock-celery.ts'
 import { startInterop, withIsolatedTask, type BackendKind, type Interop } from './support/celeriac-worker.ts'
 
 /** Python's literals of all that JSON and Celery's extension of it can carry. */
@@ -23,10 +22,7 @@ const literals = [
   'b"\\x00\\xff"',
 ]
 
-// Each broker takes one backend. `python-canvas.interop.ts` has every pair.
-const kinds: BackendKind[] = [testedBroker === 'redis' ? 'rpc' : 'redis']
-
-describe.each(kinds)('a Celery client calls our worker, with %s://', (kind) => {
+describe.each<BackendKind>(['redis', 'rpc'])('a Celery client calls our worker, with %s://', (kind) => {
   let interop: Interop
   const run = <Value>(code: string): Promise<Value> => interop.python.run<Value>(code)
 

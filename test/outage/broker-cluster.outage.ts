@@ -1,4 +1,4 @@
-/** The cluster loses the node that has every connection. broker-cluster.slow.ts kills two nodes in turn, and freezes the third. */
+/** The cluster loses the node that has every connection. broker-cluster.slow.ts loses each node in turn, and freezes one. */
 import { afterAll, beforeAll, beforeEach, test } from 'vitest'
 import { LoadedCluster } from './loaded-cluster.ts'
 

@@ -14,7 +14,7 @@ beforeAll(() => loaded.start({ usedNodes: 3 }), 900_000)
 beforeEach(() => loaded.printLogsOnFailure())
 afterAll(() => loaded.destroy(), 600_000)
 
-test.each([0, 1])('with node %i killed, all work goes on and new processes start', async (node) => {
+test.each([0, 1, 2])('with node %i killed, all work goes on and new processes start', async (node) => {
   await loaded.untilDispensable(node)
   await loaded.cluster.node(node).kill()
   onTestFinished(() => loaded.cluster.node(node).startAgain(), 300_000)
@@ -22,22 +22,22 @@ test.each([0, 1])('with node %i killed, all work goes on and new processes start
   await loaded.expectStartsWithout(node)
 })
 
-test('with the last node frozen, all work goes on', async () => {
-  // After the two losses, most connections and leaders are on this node.
-  const node = loaded.cluster.node(2)
-  await loaded.untilDispensable(2)
+test('with a node frozen, all work goes on', async () => {
+  // After the three losses, most connections and leaders are on this node.
+  const node = loaded.cluster.node(0)
+  await loaded.untilDispensable(0)
   expect(await node.ctl('eval', 'net_kernel:get_net_ticktime().')).toBe('10\n')
   node.freeze()
   try {
-    await loaded.expectWorkToResume('node 2 was frozen')
+    await loaded.expectWorkToResume('node 0 was frozen')
   } finally {
     node.thaw()
   }
-  await loaded.expectWorkToResume('node 2 was thawed')
+  await loaded.expectWorkToResume('node 0 was thawed')
 })
 
 test('nothing that was accepted is lost, and the queues that were made meanwhile have all three members', () =>
-  loaded.expectNothingLost(2))
+  loaded.expectNothingLost(3))
 
 test('predictions and placed operators went through renamed queues', async () => {
   const renamed = (output = '') => output.split('\n').filter((line) => line.includes('it gets a new name'))

@@ -35,7 +35,7 @@ async function expectAnswers(scheduler: Member, token: string): Promise<void> {
   }
 }
 
-/** Predicts in every protocol with ordinary tokens. Prometheus can watch the fleet with the shipped rules. */
+/** Predicts in every protocol with ordinary tokens, while Prometheus watches the fleet with the shipped rules. */
 export class DatabaseDrill {
   #fleet: Fleet
   #prometheus: PrometheusServer
@@ -52,9 +52,19 @@ export class DatabaseDrill {
     this.#viewer = (await createToken({ name: 'viewer', role: 'viewer', scopes: ['read'] })).secret
     const predictor = await createToken({ name: 'shop', models: [model] })
     const leaked = await createToken({ name: 'leaked', role: 'viewer', scopes: ['read'] })
+    const hostsOf = (members: readonly Member[]) => members.map(({ url }) => new URL(url).host)
+    this.#prometheus = await PrometheusServer.start({
+      command: prometheus,
+      token: this.#viewer,
+      targets: { 'celeriac-scheduler': hostsOf(fleet.schedulers), 'celeriac-worker': hostsOf(fleet.workers) },
+      speedUp: 10,
+    })
     const training = await api.json<{ train_task_id: string }>('POST', '/api/train', '{"cluster_number": 3}')
     otherRuns.push({ id: training.train_task_id })
     await api.waitFor(training.train_task_id, ['succeeded'])
+    await until(async () =>
+      expect(await this.#prometheus.query('up == 1')).toHaveLength(fleet.members.length),
+    )
     this.#revoked = leaked.secret
     expect((await send(scheduler, '/metrics', leaked.secret)).status).toBe(200)
     await api.request('DELETE', `/api/v1/tokens/${leaked.token.id}`)
@@ -68,21 +78,6 @@ export class DatabaseDrill {
         expect((await send(other, '/metrics', leaked.secret)).status).toBe(401)
         expect((await send(other, '/metrics', this.#viewer)).text).toContain('findModelRoute')
       })
-  }
-
-  /** Call it after `start`. */
-  async watch(): Promise<void> {
-    const fleet = this.#fleet
-    const hostsOf = (members: readonly Member[]) => members.map(({ url }) => new URL(url).host)
-    this.#prometheus = await PrometheusServer.start({
-      command: prometheus,
-      token: this.#viewer,
-      targets: { 'celeriac-scheduler': hostsOf(fleet.schedulers), 'celeriac-worker': hostsOf(fleet.workers) },
-      speedUp: 10,
-    })
-    await until(async () =>
-      expect(await this.#prometheus.query('up == 1')).toHaveLength(fleet.members.length),
-    )
   }
 
   /** Waits until the database has been gone for longer than any token is cached. */
@@ -115,6 +110,10 @@ export class DatabaseDrill {
     expect(fired).toMatchObject([{ alertname: name }])
     expect(await this.#prometheus.brokenRules()).toEqual([])
     return fired[0]!
+  }
+
+  async expectPagesToEnd(): Promise<void> {
+    await expect.poll(() => this.#prometheus.query('ALERTS{severity="critical"}')).toEqual([])
   }
 
   async stop(): Promise<void> {

@@ -12,14 +12,19 @@ beforeAll(async () => {
 })
 afterAll(() => outages?.destroy())
 
-describe('under predictions', () => {
+describe('under predictions, and watched by Prometheus', () => {
   const drill = new DatabaseDrill()
   beforeAll(() => drill.start(outages))
   afterAll(() => drill.stop())
 
-  test('PostgreSQL stops: no prediction or scrape fails', async () => {
-    await outages.expectRecoveryFrom(stoppedDatabase, () => drill.expectOnlyPredictionsAndScrapes())
+  test('PostgreSQL stops: no prediction fails, and its alert is the first and the only page', async () => {
+    const since = Date.now()
+    await outages.expectRecoveryFrom(stoppedDatabase, async () => {
+      await drill.expectOnlyPredictionsAndScrapes()
+      await drill.expectOnlyAlert('CeleriacDatabaseUnavailable', since)
+    })
     await drill.expectNoFailedPrediction()
+    await drill.expectPagesToEnd()
   })
 })
 

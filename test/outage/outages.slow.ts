@@ -26,7 +26,6 @@ test('the database hangs: both schedulers predict, and its alert is the only one
   const drill = new DatabaseDrill()
   onTestFinished(() => drill.stop())
   await drill.start(outages)
-  await drill.watch()
   const since = Date.now()
   await outages.expectRecoveryFrom(frozenDatabase, async () => {
     await drill.expectOnlyPredictionsAndScrapes()
@@ -45,11 +44,9 @@ test('a scheduler that alone loses the database leaves the rotation', async () =
   await expect.poll(check).toEqual([200, 200])
 })
 
-// outages.outage.ts has the other kinds, with one scheduler.
-const ofBoth = allOutages.filter(({ name }) => /is killed|want of disk|stopped and started/.test(name))
-
-test.each(ofBoth)('$name: both schedulers refuse, then all goes on', (outage) =>
-  outages.expectRecoveryFrom(outage),
+test.each(allOutages.filter((outage) => outage !== frozenDatabase))(
+  '$name: both schedulers refuse, then all goes on',
+  (outage) => outages.expectRecoveryFrom(outage),
 )
 
 test('clocks jump an hour ahead and two hours back: what runs is neither timed out nor forgotten', async () => {
@@ -73,7 +70,7 @@ test('clocks jump an hour ahead and two hours back: what runs is neither timed o
   await clock.set(0)
 })
 
-test('the ledger holds after all of it', () => outages.expectLedgerToHold(ofBoth.length + 1))
+test('the ledger holds after all of it', () => outages.expectLedgerToHold(allOutages.length))
 
 test('every scheduler lists work that fits no live worker, whichever owns its run', async () => {
   const { schedulers } = outages.fleet

@@ -167,12 +167,12 @@ test('faults of single models, tasks, queues, schedules, DAGs, hosts and tokens 
       code: 'PREDICT_MODEL_UNLOADABLE',
       detail: expect.stringContaining('cannot be loaded'),
     }
-    // These are all the requests that it gets, beside over a hundred for the busy model.
+    // These are all the requests that it gets, beside hundreds for the busy model.
     await expect.poll(() => predict(model)).toMatchObject(unloadable)
     for (let more = 0; more < 2; more++) expect(await predict(model)).toMatchObject(unloadable)
   }
   await Promise.all(
-    Array.from({ length: 4 }, async () => {
+    Array.from({ length: 10 }, async () => {
       for (let each = 0; each < 30; each++) await predict('busy')
     }),
   )

@@ -7,7 +7,7 @@ const site = new FollowerSite()
 beforeAll(() => site.startOnPostgres())
 afterAll(() => site.stop())
 
-const seeds = Array.from({ length: 4 }, (_, index) => index)
+const seeds = Array.from({ length: 10 }, (_, index) => index)
 
 test.for(seeds)('a follower reports each row once, or attention names it (seed %i)', (seed) =>
   checkFollowers(site, seed),

@@ -7,8 +7,7 @@ const platform = new LedgerPlatform()
 beforeAll(() => platform.start())
 afterAll(() => platform.stop())
 
-// A history has every mishap, and consecutive seeds go through the six policies.
-const seeds = Array.from({ length: 6 }, (_, index) => index)
+const seeds = Array.from({ length: 21 }, (_, index) => index)
 
 test.for(seeds)('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
   checkLedger(platform, seed),

@@ -6,7 +6,6 @@ import { uploadCredit } from '../../support/credit-data.ts'
 import { newestOf, operatorNamed, publish } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
 import { buildWithMouse, openNewDag, runSampleDag } from './scenarios/editor-building.ts'
-import { fitTwelveOperators } from './scenarios/editor-room.ts'
 
 let platform: Platform
 let browser: Browser
@@ -133,6 +132,3 @@ test('a DAG gets its description, defaults and a paused schedule in the form', a
     dag: { operator_details: { wait: { wait: { http: '/state', connection: 'jobs' } } } },
   })
 })
-
-test('twelve operators stay apart when one is inserted or the view zooms out, and panels keep their size', () =>
-  fitTwelveOperators({ platform, browser }))

@@ -5,8 +5,8 @@ import { projectCommand } from '../../support/project-command.ts'
 // The simulation is bound by the processor, which it shares with two other files.
 const long = { timeout: 1_800_000 }
 
-test('two hundred new seeds violate nothing', long, async () => {
-  const [seeds, from] = [200, randomInt(100_000_000, 999_000_000)]
+test('two thousand new seeds violate nothing', long, async () => {
+  const [seeds, from] = [2_000, randomInt(100_000_000, 999_000_000)]
   const args = ['--seeds', String(seeds), '--from', String(from), '--keep-going']
   // The range is printed first, so that a run that times out can be replayed too.
   process.stdout.write(

@@ -23,10 +23,10 @@ const workflowSteps = [
   /creates .* of follower-2/,
 ]
 
-// mutations.slow.ts has hundreds of new seeds, and every planted bug.
-test('the first seeds violate nothing', async () => {
-  const { stdout } = await simulate('--seeds', '16', '--jobs', '1')
-  expect(stdout).toContain('16 seeds in')
+// mutations.slow.ts has thousands of new seeds, and every planted bug.
+test('a few dozen seeds violate nothing', async () => {
+  const { stdout } = await simulate('--seeds', '24', '--jobs', '1')
+  expect(stdout).toContain('24 seeds in')
   expect(stdout).toContain(': 0 violations')
 })
 
@@ -45,12 +45,15 @@ test('the seeds with workflows reach every kind of wait, request and start', asy
 })
 
 // In all but the first, the hash of a child's id decides whether a scheduler asks the database about it.
-test.each([12, 50, 188])('seed %i has child runs, and gives the same steps each time', async (seed) => {
-  const told: string[] = []
-  const first = await simulateSeed(seed, { story: (_, what) => told.push(what) })
-  expect(told).toContainEqual(expect.stringMatching(/executes run-\d+-\d\/op-[\d.]+#\d+\/op-/))
-  expect(await simulateSeed(seed)).toEqual(first)
-})
+test.each([12, 50, 188, 204, 384])(
+  'seed %i has child runs, and gives the same steps each time',
+  async (seed) => {
+    const told: string[] = []
+    const first = await simulateSeed(seed, { story: (_, what) => told.push(what) })
+    expect(told).toContainEqual(expect.stringMatching(/executes run-\d+-\d\/op-[\d.]+#\d+\/op-/))
+    expect(await simulateSeed(seed)).toEqual(first)
+  },
+)
 
 test('a child that ends in a commit whose answer is lost leaves room for the next child', async () => {
   expect((await simulateSeed(290)).violation).toBeNull()

@@ -68,12 +68,15 @@ test.for([
   expect((await node(...flags, cliPath, 'worker', '--import', file)).stdout).toBe(`${copy} `)
 })
 
-test.for(['task list', 'schedules list'])('%s loads the TypeScript that a worker loads', async (command) => {
-  writeFileSync(join(project, 'first.mjs'), '')
-  writeFileSync(join(project, 'typed.mts'), "console.log('loaded' as string); process.exit(0)")
-  const { stdout } = await node(cliPath, ...command.split(' '), '--import', './first.mjs,./typed.mts')
-  expect(stdout).toBe('loaded\n')
-})
+test.for(['task list', 'queue counts celery', 'schedules list'])(
+  '%s loads the TypeScript that a worker loads',
+  async (command) => {
+    writeFileSync(join(project, 'first.mjs'), '')
+    writeFileSync(join(project, 'typed.mts'), "console.log('loaded' as string); process.exit(0)")
+    const { stdout } = await node(cliPath, ...command.split(' '), '--import', './first.mjs,./typed.mts')
+    expect(stdout).toBe('loaded\n')
+  },
+)
 
 test('a worker that is debugged in its source files loads no compiled copy', async () => {
   writeFileSync(join(project, 'source.mjs'), `import 'celeriac'\nconsole.log('loaded')\n${reportCopies}`)

@@ -5,7 +5,7 @@ import { RefusalLog } from '../../src/http/refusal-log.ts'
 import { startApi } from '../api/api-harness.ts'
 import { recordedLogger, startGuessing } from './wrong-tokens.ts'
 
-// wrong-tokens.slow.ts sends enough of them to show a leak of memory.
+// wrong-tokens-memory.itest.ts sends enough of them to show a leak of memory.
 test('100 wrong tokens are 100 refusals, and three lines of log without a token', async () => {
   const { sendWrongTokens, expectRefusals } = await startGuessing()
   await sendWrongTokens(100)

@@ -1,10 +1,5 @@
-"""Measures the warnings about models on public tables.
+"""Measures the warnings about models on public tables. `pytest -s` prints the rates that the guide quotes."""
 
-By default it takes a few tables, in which every fault must be named.
-`TEST_ALL_TABLES=1 pytest -s` prints the rates that the guide quotes.
-"""
-
-import os
 from collections import Counter
 
 from planted_faults import CODES, FAULTS, train_table
@@ -46,8 +41,5 @@ def measure(workspace, names):
 
 
 def test_faults_that_move_the_score_are_named_and_honest_trainings_are_left_alone(workspace):
-    if not os.environ.get("TEST_ALL_TABLES"):
-        assert measure(workspace, ("diabetes", "election", "penguins", "weather"))[1] == 0
-        return
     moved, missed = map(sum, zip(*(measure(workspace, names) for names in (FOR_TUNING, SET_ASIDE)), strict=True))
     assert missed <= 0.05 * moved

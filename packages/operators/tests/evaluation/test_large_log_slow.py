@@ -1,4 +1,4 @@
-"""A prediction log is read within a slot's memory, however long it is. TEST_LOG_ROWS=5000000 fills the slot."""
+"""A prediction log is read within a slot's memory, however long it is."""
 
 import datetime as dt
 import gzip
@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-ROWS, PER_FILE, SLOT_MIB = int(os.environ.get("TEST_LOG_ROWS", 1_000_000)), 100_000, 1_024
+ROWS, PER_FILE, SLOT_MIB = 5_000_000, 100_000, 1_024
 START = int(dt.datetime(2027, 1, 1, tzinfo=dt.UTC).timestamp() * 1_000)
 RUN = """
 import json, sys

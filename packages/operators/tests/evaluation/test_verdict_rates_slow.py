@@ -1,6 +1,5 @@
 """Measures the false alarms and the hits of verdicts. `pytest -s` prints the rates that the guide quotes."""
 
-import os
 from collections import Counter
 
 import numpy as np
@@ -20,7 +19,7 @@ from verdict_trials import (
 )
 
 # No threshold was chosen on these seeds. If you change one, measure with others.
-SEEDS = range(7_100, 7_100 + int(os.environ.get("CELERIAC_TEST_SPLITS", "6")))
+SEEDS = range(7_100, 7_120)
 
 
 @pytest.mark.parametrize("name", HONEST)

@@ -97,7 +97,7 @@ def batch(workspace: Workspace, uri: str, data_id: str) -> Result:
     return workspace.run("algo_local_model_batch_predict", {"data_id": data_id, "deployment": uri, "batch_rows": 25})
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("TEST_PIPELINES", 18))))
+@pytest.mark.parametrize("seed", range(int(os.environ.get("TEST_PIPELINES", 24))))
 @pytest.mark.usefixtures("no_drift_refit")
 def test_every_way_of_scoring_agrees_or_deploy_says_why(
     workspace: Workspace, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int

@@ -16,7 +16,7 @@ def small_is_large(monkeypatch):
 
 
 def test_many_random_tables_come_back_equal(workspace, monkeypatch):
-    for seed in range(50):
+    for seed in range(200):
         monkeypatch.setattr(table_file, "MOST_JOINED_BYTES", 0 if seed % 3 else 1 << 20)
         check_round_trip(workspace, seed)
 

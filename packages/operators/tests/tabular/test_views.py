@@ -132,7 +132,7 @@ def describe_outcome(attempt: Callable[[], Result]) -> tuple[Result | None, Any]
     )
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("VIEW_CHAINS", "3"))))
+@pytest.mark.parametrize("seed", range(int(os.environ.get("VIEW_CHAINS", "8"))))
 def test_random_chains_give_the_same_tables_and_models_on_every_path(
     workspace: Workspace, monkeypatch: pytest.MonkeyPatch, seed: int
 ) -> None:

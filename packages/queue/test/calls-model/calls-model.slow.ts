@@ -3,4 +3,4 @@ import '../../src/durable/handler-steps.ts'
 import { range, seeds } from '../limits/model/check-seed.ts'
 import { checkSeed } from './check-seed.ts'
 
-it.each(seeds(range(13, 82)))('a call stays the same call with seed %i', checkSeed)
+it.each(seeds(range(13, 312)))('a call stays the same call with seed %i', checkSeed)

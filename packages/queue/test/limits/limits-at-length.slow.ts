@@ -5,8 +5,7 @@ describe.each(['Redis', 'PostgreSQL', 'Redis alone'] as const)(
   'limits on %s',
   { timeout: 600_000 },
   (kind) => {
-    // The second round starts from the leases and lines that the killed workers have left.
-    it('hold while four workers are killed', () => exerciseFleet(kind, { rounds: 2 }))
+    it('hold while ten workers are killed', () => exerciseFleet(kind, { rounds: 5 }))
 
     it('hold while a handler blocks its event loop for longer than its lease', async () => {
       const { app, blocking, addWorker, readRuns, measureOverlap } = await limitedFleet(kind, 1, {

@@ -94,8 +94,6 @@ export async function fitTwelveOperators(scene: Scene): Promise<void> {
   expect(await measureOutput()).toBeGreaterThan(low)
   await expect.poll(() => measureCanvas(page)).toEqual({ legible: 12, covered: [] })
 
-  if (scene.scanned !== undefined) return
-
   // An operator that is dropped on an edge gets a row of its own, in one step of the history.
   await page.getByRole('button', { name: 'Operators', exact: true }).click()
   const palette = page.getByRole('region', { name: 'Operators', exact: true })

@@ -3,7 +3,7 @@ import { checkSeed, range, seeds } from './check-seed.ts'
 import { testKit } from './kit-subject.ts'
 import { ReferenceModel } from './reference-model.ts'
 
-it.each(seeds(range(1, 4)))('the test kit follows the reference model with seed %i', (seed) =>
+it.each(seeds(range(1, 40)))('the test kit follows the reference model with seed %i', (seed) =>
   checkSeed(testKit, seed),
 )
 
