@@ -5,12 +5,13 @@ import type { FaultKind, Weather } from './weather.ts'
 import type { Workload } from './workload.ts'
 import type { World } from './world.ts'
 
+/** The order decides which story a seed gets, and the tests name seeds. */
 const stories = [
   'the bad host is repaired',
   'two bad workers on one host',
   'two bad hosts',
-  'the bad worker takes no assignments',
-  'the sound workers take no assignments',
+  'one bad host',
+  'one bad host',
   'only the bad worker has a label',
   'the sound worker leaves',
   'broken code',
@@ -62,10 +63,6 @@ export class BadHosts {
 
   placementOf(machine: string): Pick<TaskWorkerOptions, 'placement'> {
     const isBad = this.#bad.includes(machine)
-    const without: Story = isBad
-      ? 'the bad worker takes no assignments'
-      : 'the sound workers take no assignments'
-    if (this.story === without) return {}
     const host = isBad && this.story === 'two bad workers on one host' ? 'shared' : machine
     const hasLabel = isBad && this.story === 'only the bad worker has a label'
     const resources = hasLabel ? { milliCpu: 1_000, memoryMib: 1_024, gpus: [], labels } : null
@@ -142,7 +139,7 @@ export class BadHosts {
     if (this.story === 'the bad host is repaired' && !isBack)
       watch.fail('sound_workers_stay', 'a repaired worker is not tried again')
     // A scheduler that crashes forgets its evidence.
-    if (weather.faults.size > 0 || this.story === 'the bad worker takes no assignments') return
+    if (weather.faults.size > 0) return
     const failures = executions.all.filter(({ end }) => end === 'failed').length
     if (failures >= 12 && !this.#wasAnySetAside)
       watch.fail('bad_hosts_avoided', `no worker was set aside after ${failures} failures`)

@@ -72,7 +72,7 @@ test('a message that kills one worker after the other is not taken for lost', as
 })
 
 test.each([
-  [55, 'a bad worker leaves its retries to workers that take no assignments'],
+  [55, 'the retries of a bad worker go to the sound ones'],
   [58, 'a worker that is set aside runs the operator that fits no other'],
   [79, 'a worker is called back when the last sound one leaves'],
   [82, 'broken code sets nobody aside'],
