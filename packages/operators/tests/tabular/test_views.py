@@ -20,9 +20,9 @@ import pyarrow.parquet as pq
 import pytest
 
 from arrow_tables import store
-from celeriac.artifacts import materialize, view_writer
+from celeriac.artifacts import view_writer
 from celeriac.artifacts.models import ModelArtifact
-from celeriac.artifacts.tables import TableArtifact
+from celeriac.artifacts.tables import TableArtifact, materialize
 from celeriac.artifacts.views import Mask
 from celeriac.errors import ArtifactNotFound, InvalidInput, OperatorError
 from celeriac.execution.cache import code
@@ -208,9 +208,9 @@ def test_a_reader_that_knows_no_views_finds_no_file_until_it_is_materialized(wor
     assert not {"files", "bytes"} & sidecar.keys()
     assert not file.exists()
     with ThreadPoolExecutor(3) as racing:
-        assert list(racing.map(materialize.materialize, [view.out()["uri"]] * 3)) == [[uris.from_path(file)]] * 3
+        assert list(racing.map(materialize, [view.out()["uri"]] * 3)) == [[uris.from_path(file)]] * 3
     inode = file.stat().st_ino
-    materialize.materialize(view.out()["uri"])
+    materialize(view.out()["uri"])
     assert file.stat().st_ino == inode
     assert pq.read_table(file) == view.table()
     assert sorted(path.name for path in file.parent.iterdir()) == ["_view", "sidecar.json", "table.parquet"]
@@ -225,14 +225,14 @@ def test_a_failed_materialization_leaves_no_file(workspace: Workspace, monkeypat
 
     monkeypatch.setattr(pq.ParquetWriter, "write_table", fill_disk)
     with pytest.raises(OSError, match="full"):
-        materialize.materialize(view["uri"])
+        materialize(view["uri"])
     assert sorted(path.name for path in folder(view).iterdir()) == ["_view", "sidecar.json"]
 
 
 def test_the_draft_of_a_killed_process_is_removed(workspace: Workspace) -> None:
     view = prepare(workspace, workspace.table(make_table())).out()
     (folder(view) / f".{uuid.uuid4()}").write_bytes(b"PAR1")
-    materialize.materialize(view["uri"])
+    materialize(view["uri"])
     assert sorted(path.name for path in folder(view).iterdir()) == ["_view", "sidecar.json", "table.parquet"]
 
 
@@ -328,7 +328,7 @@ def check_remote_store(workspace: Workspace, remote: Workspace) -> None:
     for path in filter(Path.is_file, attempt.rglob("*")):
         storage.write_bytes(uris.join(restored, *path.relative_to(attempt).parts), path.read_bytes())
     assert TableArtifact(uris.join(restored, "0")).read() == view.table()
-    [file] = materialize.materialize(uris.join(restored, "0"))
+    [file] = materialize(uris.join(restored, "0"))
     assert pq.read_table(pa.BufferReader(storage.read_bytes(file))) == view.table()
 
 
