@@ -265,6 +265,7 @@ test('documents can be checked without being stored', async () => {
     valid: true,
     name: 'checked',
     operator_count: 2,
+    parameters: [],
     problems: [],
   })
   const broken = await check('dag: [')

@@ -110,7 +110,7 @@ test.each(['dags', 'runs', 'runs?draft=true', 'runs?only=one'])(
   'an editor cannot send code to %s',
   async (path) => {
     const hidden =
-      'x: &s {algo_name: algo_local_python, params: {code: x}}\nname: refused\ndag: {operator_rels: {}, operator_details: {one: {<<: *s}}}'
+      'x-step: &s {algo_name: algo_local_python, params: {code: x}}\nname: refused\ndag: {operator_rels: {}, operator_details: {one: {<<: *s}}}'
     for (const document of [documentOf('refused', { code: 'x' }), hidden]) {
       const { status, body } = await post(path, document, editor)
       expect([status, body.detail]).toEqual([

@@ -115,7 +115,7 @@ describe('a warning is given', () => {
 
   test('by no route if the document silences it', async () => {
     const silence = ['dropped_intervals', 'empty_interval', 'unknown_pool']
-    const dag = { operator_details: { load: reader } }
+    const dag = { operator_details: { load: reader, pass: { algo_name: 'pass_through' } } }
     const source = JSON.stringify({
       name: 'quiet',
       schedule: '@daily',

@@ -191,10 +191,11 @@ test('a child runs as its own team, and only for the callers that it lists', asy
     call: { run: { dag: 'refresh' }, depends_on: ['ask'] },
   })
   const allow = (callers) => risk('POST', 'dags', dag('refresh', { keep: step }, { callers }))
-  for (const callers of [undefined, [], 'growth', ['default'], { teams: ['growth'], dags: ['other'] }]) {
+  for (const callers of [undefined, [], ['default'], { teams: ['growth'], dags: ['other'] }]) {
     await allow(callers)
     await expect(growth('POST', 'runs', caller)).rejects.toThrow(ofRisk)
   }
+  await expect(allow('growth')).rejects.toThrow('callers must list teams')
   await allow(['growth'])
   const [first, second] = [await growth('POST', 'runs', caller), await growth('POST', 'runs', caller)]
   const approve = ({ id }) =>
