@@ -172,8 +172,9 @@ test('a misspelt pool is refused when a document is validated, registered or run
     await expect(site.call('POST', path, document)).rejects.toThrow('did you mean warehouse?')
 })
 
-test('a pool that is not set up here only gets a warning', async () => {
-  const { warnings } = await register(documentOf('elsewhere', { pool: 'gpu-cluster' }))
+test('a pool that is not set up here only gets a warning, even beside a similar one', async () => {
+  await site.call('PATCH', 'pools/nightly-exports', { weight: 2 })
+  const { warnings } = await register(documentOf('elsewhere', { pool: 'nightly-reports' }))
   expect(warnings).toMatchObject([{ code: 'unknown_pool', path: 'pool' }])
 })
 

@@ -29,3 +29,9 @@ export function nearestName(name: string, candidates: Iterable<string>): string 
   }
   return best
 }
+
+/** Whether two names differ only by case, one character or the order of their letters. Similar names often differ on purpose. */
+export function isMisspelling(name: string, nearest: string): boolean {
+  const [one, other] = [name.toLowerCase(), nearest.toLowerCase()]
+  return distance(one, other) <= 1 || letters(one) === letters(other)
+}

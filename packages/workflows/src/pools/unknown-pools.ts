@@ -7,7 +7,7 @@ import {
   type PlanOperator,
   type PoolStore,
 } from '@celeriac/core'
-import { nearestName } from '@celeriac/dag/names'
+import { isMisspelling, nearestName } from '@celeriac/dag/names'
 import { fieldProblem } from '@celeriac/runtime/http'
 
 /** The first place at which a document names a pool, or gives tasks a priority in it. */
@@ -60,7 +60,7 @@ export async function checkPools(
     const { pool, key } = use
     const nearest = known.includes(pool) ? undefined : nearestName(pool, known)
     const define = `celeriac pools set ${pool}`
-    if (nearest !== undefined) {
+    if (nearest !== undefined && isMisspelling(pool, nearest)) {
       const message = `the pool ${pool} is not defined; did you mean ${nearest}? Otherwise define it with: ${define}`
       return [{ ...toProblem(use, message), suggestion: nearest }]
     }
@@ -70,7 +70,9 @@ export async function checkPools(
     }
     if (known.includes(pool)) return []
     const message = `the pool ${pool} is not defined, so it has no limit; define it with: ${define}`
-    return [{ ...toProblem(use, message), code: 'unknown_pool', severity: 'warning' }]
+    return [
+      { ...toProblem(use, message), code: 'unknown_pool', severity: 'warning', suggestion: nearest ?? null },
+    ]
   })
   // Errors sort before warnings, so that the cut keeps them.
   return problems.toSorted((a, b) => a.severity.localeCompare(b.severity)).slice(0, maxProblems)

@@ -5,6 +5,7 @@ import {
   type NotificationEvent,
   type NotificationRules,
 } from '@celeriac/core'
+import { isMisspelling } from '../../names/nearest-name.ts'
 import { checkKeys, type KnownKeys } from '../document-keys.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import { parseDurationMs } from '../../values/duration.ts'
@@ -68,7 +69,7 @@ export function readTargets(
     }
     if (known === undefined || known.includes(name)) return [name]
     const suggestion = problems.nearest(name, known)
-    if (suggestion !== undefined)
+    if (suggestion !== undefined && isMisspelling(name, suggestion))
       refuse(
         problems,
         place,
@@ -78,7 +79,7 @@ export function readTargets(
     else {
       // The same document must also run where its targets are not set up, as on a laptop.
       const message = `there is no target ${name}; nobody is notified until an administrator sets it up`
-      problems.add({ code: 'unusable_notification', message, path: place })
+      problems.add({ code: 'unusable_notification', message, path: place, suggestion })
     }
     return [name]
   })
