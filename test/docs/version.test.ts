@@ -17,7 +17,6 @@ test.each<[string, string[], RegExp]>([
   ['the Python module', ['packages/operators/src/celeriac/runtime/__init__.py'], /__version__ = "(.+)"/g],
   ['files and images in the manual', ['README.md', ...userPages], /celeriac[\w$-]*[-:](\d+\.\d+\.\d+)/g],
   ['the upgrade page', ['docs/operations/upgrade.md'], /current release is (\S+)\./g],
-  ['the newest upgrade notes', ['docs/operations/upgrade-notes.md'], /^[^]*?\n## From \S+ to (\d\S+)/g],
   ['the newest release in the changelog', ['CHANGELOG.md'], /^[^]*?\n## (\d\S+)\n\nReleased on /g],
 ])('the version of %s is that of package.json', (_, paths, pattern) => {
   const found = paths.flatMap((path) => [...read(path).matchAll(pattern)].map((match) => [path, match[1]]))

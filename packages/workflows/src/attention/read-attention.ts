@@ -46,7 +46,7 @@ export async function readAttention(
   }
 }
 
-/** The items must go before the list is cut, and before their names are put into a message for older clients. */
+/** The items must go before the list is cut. */
 async function hidePrivate(
   findings: SourceEntries[],
   { store, hiddenTeams }: AttentionDeps,

@@ -112,9 +112,7 @@ const workersWithSetAside: Source = async (deps, window) => {
     subject: name,
     count: 1,
     since: null,
-    message: isConfirmed
-      ? reason
-      : `${reason}; it still consumes the shared queue, so stop it if it runs 0.4.0 or older`,
+    message: isConfirmed ? reason : `${reason}; it still consumes the shared queue, so stop it if that lasts`,
   }))
   const names = new Set(setAside.map(({ subject }) => subject))
   return { ...found, items: [...setAside, ...found.items.filter(({ subject }) => !names.has(subject))] }

@@ -29,7 +29,7 @@ export function withExactParams(
     const written = (step as { readonly params?: JsonObject } | undefined)?.params ?? {}
     const matters = ([name, decoded]: [string, JsonValue]): boolean => {
       const exact = encodeExact(decoded)
-      // Where 1.0 means the same as 1, the document stays that of earlier releases, and so does its version.
+      // Where 1.0 means the same as 1, both spellings give the same document, and so the same version.
       const hasOneMeaning =
         isBuiltinAlgorithm(algorithm) &&
         typeof exact.value === 'number' &&
