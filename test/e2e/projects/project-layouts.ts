@@ -153,8 +153,8 @@ function writeLayout({ name, home, body, files, hasGit = true }: Layout) {
     ...files,
     '.gitignore': 'local.ini\n',
     [`${home}/look.py`]: code,
-    [`${home}/flow.py`]: `from celeriac import dag, operator\n@operator\n${code}@dag(name="${name}_py", edition=2027)\ndef flow():\n    look()\n`,
-    [`${home}/flow.yaml`]: `name: ${name}_yaml\nedition: 2027\ndag:\n  operator_details:\n    look: { algo_name: python, params: ${params} }\n`,
+    [`${home}/flow.py`]: `from celeriac import dag, operator\n@operator\n${code}@dag(name="${name}_py")\ndef flow():\n    look()\n`,
+    [`${home}/flow.yaml`]: `name: ${name}_yaml\ndag:\n  operator_details:\n    look: { algo_name: python, params: ${params} }\n`,
   })
   symlinkSync(join(createFolder({ 'private.txt': 'x' }), 'private.txt'), join(folder, 'outside.txt'))
   if (hasGit) execFileSync('git', ['init', '--quiet', folder])

@@ -186,7 +186,7 @@ test('a table of few distinct rows still has rows to compare on, and a group tha
   expect((await week(range(0, 400).map(visit))).split.metrics.second_rows).toBe(80)
 })
 
-test('a training saved without an edition means the same next week, and one with it takes the rarer label', async () => {
+test('a saved training takes the rarer label and requires its inputs, next week too', async () => {
   const file = join(platform.scratchDir, 'labels.csv')
   await writeRows(file, range(0, 200).map(customer))
   await celeriac('datasets', 'add', file)
@@ -215,12 +215,10 @@ test('a training saved without an edition means the same next week, and one with
     await ask(model, { plan: 'pro', tenure: 3, spend: 58 }),
     await ask(model, { tenure: 3, spend: 28 }),
   ]
-  await celeriac(...train, '--deploy', 'released', '--save', `${file}.yaml`)
-  const released = await askBoth('released')
+  await celeriac(...train, '--deploy', 'saved', '--save', `${file}.yaml`)
+  expect(await askBoth('saved')).toEqual([true, 'refused'])
   await celeriac('run', `${file}.yaml`, '--watch')
-  expect([released[0], await askBoth('released')]).toEqual([false, released])
-  await celeriac(...train, '--deploy', 'edition', '--edition', '2027')
-  expect(await askBoth('edition')).toEqual([true, 'refused'])
+  expect(await askBoth('saved')).toEqual([true, 'refused'])
 })
 
 test('a DAG in Python can ask for the file of the day', async () => {
@@ -231,7 +229,7 @@ test('a DAG in Python can ask for the file of the day', async () => {
   await writeRows(file, range(0, 5).map(customer))
   await writeFile(
     code,
-    'from celeriac import dag, ops\n@dag(edition=2027)\ndef daily():\n    ops.read_file(path="daily.csv", refresh=True)\n',
+    'from celeriac import dag, ops\n@dag\ndef daily():\n    ops.read_file(path="daily.csv", refresh=True)\n',
   )
   await celeriac('dags', 'register', code)
   await writeRows(file, range(0, 9).map(customer))

@@ -71,7 +71,7 @@ const wrongTraining = 'train flats.csv --target size --deploy price'
 test('in the first week, a training is saved, and leads on', async () => {
   writeFlats(['Bonn'])
   const printed = await shell(
-    'celeriac train flats.csv --target price --algorithm linear_regression --feature size --feature town --deploy price --edition 2027 --save weekly.yaml',
+    'celeriac train flats.csv --target price --algorithm linear_regression --feature size --feature town --deploy price --save weekly.yaml',
   )
   expect(printed).toContain('predicting "price": regression')
   request = /^ {2}curl [^]*?predict$/m.exec(printed)[0]

@@ -219,7 +219,7 @@ def test_every_operator_that_rounds_a_decimal_warns(amount, is_rounded):
 
     operators = {name: each for name, each in rounded.test().operators.items() if not name.startswith("sql")}
     warned = {name: amount in str(each.get("warnings")) for name, each in operators.items()}
-    assert warned == dict.fromkeys(operators, is_rounded)
+    assert warned == dict.fromkeys(operators, is_rounded) | {"unchanged": False}
 
 
 def test_a_decimal_is_filled_in_as_written():
