@@ -157,17 +157,9 @@ test('each broken file is reported with its line, and nothing changes', async ()
   expect((await cli('validate', '--strict', join(folder, 'b.yaml'))).code).toBe(4)
 })
 
-test('a DAG whose docstring an older release dropped keeps its version, and gets the description', async () => {
-  const folder = createFolder({ 'noted.py': pythonDag('noted').replace('():', '():\n    "Notes."') })
-  const { source } = await json('compile', join(folder, 'noted.py'))
-  const old = createFolder({ 'old.yaml': source.slice(source.indexOf('name:')) })
-  const { content_hash: hash } = await json('dags', 'register', join(old, 'old.yaml'))
-  await apply(folder)
-  expect(await json('dags', 'show', 'noted')).toMatchObject({
-    version: 1,
-    content_hash: hash,
-    description: 'Notes.',
-  })
+test("a DAG's docstring is its description", async () => {
+  await apply(createFolder({ 'noted.py': pythonDag('noted').replace('():', '():\n    "Notes."') }))
+  expect(await json('dags', 'show', 'noted')).toMatchObject({ version: 1, description: 'Notes.' })
 })
 
 test('validate finds a broken caller without a server', async () => {

@@ -115,7 +115,7 @@ def test_a_module_that_travels_is_searched(compile_files):
 
 def test_a_file_that_travels_is_searched(compile_files):
     script = "VALUE = 1" + USE.replace("@operator", "@operator(files=['shop.ini'])")
-    (warning,) = compile_files(script, **{"shop.ini": "A=1\nSHOP_PASSWORD=swordfish"})["warnings"]
+    (warning,) = compile_files(script, **{"shop.ini": "[shop]\npassword = swordfish-41x9"})["warnings"]
     assert "shop.ini, line 2" in warning["message"]
     assert "swordfish" not in json.dumps(warning)
 

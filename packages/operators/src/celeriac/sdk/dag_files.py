@@ -65,8 +65,7 @@ class DagFile(Testable):
 
         if (files := self._compiled["bundles"].get(str(params.get("bundle")))) is None or "file" not in params:
             return None
-        # The command of an earlier release packs only the document's folder, and sends no origins.
-        paths = self._compiled.get("origins", {}).get(params["bundle"]) or {n: n for n in files if n.endswith(".py")}
+        paths = self._compiled["origins"][params["bundle"]]
         origins = {name: os.path.normpath(self._path.absolute().parent / path) for name, path in paths.items()}
         return Bundle(params["bundle"], files, params["file"], "", {}, origins, frozenset(), frozenset(), None, {})
 

@@ -85,14 +85,14 @@ def read_document(source: str | os.PathLike[str]) -> Document | None:
 
 
 def write_docstring(docstring: str) -> str:
-    """The first line of a document, or nothing. By its comment, the server finds versions from before descriptions."""
+    """The first line of a document, or nothing."""
     import yaml
 
     # Parameters have descriptions of their own.
     text = re.split(r"^(?:Args:|Arguments:|Parameters:?)$|^:param ", docstring, maxsplit=1, flags=re.M)[0]
     text = re.sub("[\0\ud800-\udfff]", "", text).strip()[:LONGEST_DOCSTRING]
     quoted = yaml.safe_dump(text, default_style='"', allow_unicode=True, width=1_000_000).strip()
-    return f"description: {quoted} # docstring\n" if text else ""
+    return f"description: {quoted}\n" if text else ""
 
 
 def dump_yaml(content: Json) -> str:
