@@ -20,6 +20,7 @@ from ..errors import ArtifactNotFound, InvalidInput
 from ..runtime import user_code
 from ..runtime.compat import zip
 from ..runtime.extras import missing_module
+from ..steps.libraries import describe_change, drop_build, find_any_build
 from ..storage import commit, storage, strict_json, uris
 from ..tabular.features import feature_matrix
 from .plain_model import NotNative, PlainModel, chosen_classes
@@ -28,6 +29,7 @@ from .tables import SIDECAR_FILE, read_sidecar
 MODEL_FILE = "model.joblib"
 PLAIN_FILE = "model.json"
 SCORER_LIMIT_BYTES = 32 * 1024 * 1024
+_PICKLING_LIBRARIES = ("scikit-learn", "lightgbm", "xgboost")
 _FLOAT32_MODULES = ("sklearn.tree.", "xgboost.")
 _FLOAT32_ENSEMBLES = ("RandomForest", "ExtraTrees", "GradientBoosting", "IsolationForest")
 
@@ -108,8 +110,27 @@ class ModelArtifact:
     def estimator(self) -> Any:
         """The fitted scikit-learn estimator, or a PlainModel."""
         if self._estimator is None:
-            self._estimator = load_estimator(uris.join(self.uri, self.file))
+            try:
+                self._estimator = load_estimator(uris.join(self.uri, self.file))
+            except (AttributeError, ImportError, LookupError, TypeError, ValueError) as problem:
+                if changes := self.list_library_changes():
+                    raise build_library_error(f"does not load ({problem})", changes) from problem
+                raise
         return self._estimator
+
+    @property
+    def is_plain_pickle(self) -> bool:
+        """Whether it is a pickle that runs on the worker's libraries, and not in an environment of its own."""
+        is_pickle = self.file.endswith((".joblib", ".skops"))
+        return is_pickle and not self.is_object and self.sidecar.get("library") in _PICKLING_LIBRARIES
+
+    def list_library_changes(self) -> list[str]:
+        """Describes the library that wrote the pickle, if this process has another version of it."""
+        if not self.is_plain_pickle or not self.sidecar.get("library_version"):
+            return []
+        name, recorded = self.sidecar["library"], drop_build(self.sidecar["library_version"])
+        found = find_any_build(name)
+        return [] if found == recorded else [describe_change(name, recorded, found)]
 
     def portable(self) -> ModelArtifact:
         """This model as plain numbers if it has them: they mean the same whatever libraries a machine has."""
@@ -163,6 +184,12 @@ class ModelArtifact:
         """Index of the positive label in `classes`; None when the model has none."""
         positive = self.positive
         return None if positive is None else self.classes.index(positive)
+
+
+def build_library_error(fault: str, changes: list[str]) -> InvalidInput:
+    return InvalidInput(
+        f"the model {fault}, because {'; '.join(changes)}. Run it on workers with the versions that it was saved with"
+    )
 
 
 def load_estimator(uri: str) -> Any:

@@ -61,6 +61,9 @@ class InputContext(AttemptContext):
     def _read_model(self, uri: str) -> ModelArtifact:
         model = ModelArtifact(uri)
         if "imported" not in model.sidecar:
+            for change in model.list_library_changes():
+                message = f"the model may answer differently than it did, because {change}. Restore that, or retrain"
+                self.warn("version_changed", message)
             return model
         if model.is_uploaded and self.algo_name not in ("algo_local_model_predict", "algo_dc_model_predict"):
             raise InvalidInput(

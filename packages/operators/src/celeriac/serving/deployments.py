@@ -31,7 +31,7 @@ from ..artifacts.long_integers import (
     read_integer,
 )
 from ..artifacts.model_signature import arrow_type, describe_list, spec_type
-from ..artifacts.models import ModelArtifact, Scores
+from ..artifacts.models import ModelArtifact, Scores, build_library_error
 from ..artifacts.tables import SIDECAR_FILE, read_sidecar
 from ..artifacts.transforms import TRANSFORM_FILE, apply_chain, parse
 from ..errors import InvalidParams, OperatorError
@@ -44,6 +44,7 @@ from ..transforms import Transform
 from ..transforms.as_trained import AsTrained
 from ..transforms.python_step import PythonStep
 from .scorers import SCORER_FILE, NotNative, scorer_json
+from .stored_sample import list_library_changes, repeats_sample
 
 if TYPE_CHECKING:
     from ..context import Context
@@ -97,7 +98,21 @@ class Deployment:
         model.estimator  # noqa: B018  loaded now, not at the first request
         loaded = cls(sidecar, model, chain)
         loaded._outside, loaded._changed_libraries = outside, list_changed_libraries(model, chain)
+        if committed:
+            loaded._check_stored_sample(uri)
         return loaded
+
+    def _check_stored_sample(self, uri: str) -> None:
+        """Raises InvalidInput if other versions of the libraries have changed the answers of the pickle."""
+        changes = list_library_changes(self._model)
+        if not changes:
+            return
+        if repeats_sample(self.predict, json.loads(storage.read_bytes(uris.join(uri, SAMPLE_FILE)))["rows"]):
+            return
+        # A Python operator may read the date or a file, so the libraries need not be the cause.
+        if not any(isinstance(each, PythonStep) for each in self._chain) and not self._outside.list_changes():
+            raise build_library_error("answers its stored sample differently", changes)
+        self._changed_libraries = sorted({*self._changed_libraries, *changes})
 
     @property
     def changed(self) -> list[str]:
