@@ -71,4 +71,5 @@ export const migrationNames: readonly string[] = [
   '0068_installation',
   '0069_plan_revision',
   '0070_breaking_versions',
+  '0071_schedule_times',
 ]

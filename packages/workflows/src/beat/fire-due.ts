@@ -50,18 +50,8 @@ async function requestOf(
   const plan = planOf(schedule, now)
   const timetable = timetableOfSchedule(schedule)
   const at = (dueAt: Instant) => ({ id: firingId(schedule.id, dueAt), dueAt })
-  if (plan === null || timetable === null) {
-    // It ends here, with a firing that says why: it would be due for ever.
-    const start = { kind: 'refused', code: 'VALIDATION_SCHEDULE_INVALID', message: unreadable } as const
-    return {
-      schedule,
-      cause: 'due',
-      due: [at(schedule.nextDueAt ?? now)],
-      missed: null,
-      nextDueAt: null,
-      start,
-    }
-  }
+  // The schedule stays due, so that a scheduler which knows its time zone can fire it.
+  if (plan === null || timetable === null) throw new Error(`unknown times: ${JSON.stringify(schedule.spec)}`)
   const { due, missed } = await planIntervals(schedule, timetable, plan, deps.store)
   const trackedFrom = schedule.tracked?.startAt ?? missed?.intervalStart ?? undefined
   const startOf = (await starterOf(schedule, starts, deps))(schedule)
@@ -85,8 +75,6 @@ async function requestOf(
     start: firings[0]?.start ?? (await startOf(at(now))),
   }
 }
-
-const unreadable = 'this version of Celeriac cannot read the times of the schedule'
 
 /** Looked up once for all entries of a look that start the same. */
 function starterOf(

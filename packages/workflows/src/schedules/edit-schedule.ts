@@ -129,21 +129,12 @@ function patched(
 ): Change {
   const given = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
   const input = { ...inputOf(before), ...given }
-  const spec = when ?? readSpec(before)
+  const spec = when ?? storedScheduleSpecSchema.or(eventWhenSchema).parse(before.spec)
   const after = changedSettings(before, now, spec, input)
   return {
     settings: after.isEnabled ? requireDue(after) : after,
     target: target === undefined ? before.target : targetOf(target),
   }
-}
-
-/** Times that an earlier version could read, and this one cannot, have to be given anew. */
-function readSpec({ name, spec }: ScheduleRecord) {
-  const known = storedScheduleSpecSchema.or(eventWhenSchema).safeParse(spec)
-  if (known.success) return known.data
-  throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the times of the schedule cannot be read; give `when`', {
-    details: { schedule: name },
-  })
 }
 
 /** A wrong value is better told at once than at night. The DAG itself may still be registered later. */

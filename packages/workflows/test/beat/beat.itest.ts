@@ -310,13 +310,14 @@ describe('what cannot be fired', () => {
     expect(after?.nextDueAt).toBeGreaterThan(await harness.store.readClock())
   })
 
-  test('times that nobody can read end the entry, with a firing that says so', async () => {
-    const schedule = await harness.schedule({ spec: { cron: '0 0 * * *', timezone: 'Mars/Olympus' } })
-    await passUntilIdle(await harness.beat())
-    expect(await harness.firings(schedule)).toMatchObject([
-      { state: 'failed', reason: 'VALIDATION_SCHEDULE_INVALID' },
-    ])
-    expect(await harness.store.findSchedule(schedule.name)).toMatchObject({ nextDueAt: null })
+  test('an entry in a time zone that this scheduler lacks stays due, and the others are fired', async () => {
+    const unknown = await harness.schedule({ spec: { cron: '0 0 * * *', timezone: 'Mars/Olympus' } })
+    const other = await harness.schedule()
+    await (await harness.beat()).passOnce()
+    expect(await harness.firings(other)).toHaveLength(1)
+    expect(await harness.firings(unknown)).toEqual([])
+    expect(await harness.store.findSchedule(unknown.name)).toMatchObject({ nextDueAt: unknown.nextDueAt })
+    await harness.store.deleteSchedule(unknown.name)
   })
 
   test('a message that is too large is told; the others of its batch are sent', async () => {
