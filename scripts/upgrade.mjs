@@ -1,5 +1,5 @@
-// `npm run test:upgrade -- --from <git ref>`: runs that version and this one side by side (test/upgrade/main.ts): runs start on
-// the old one, partitions go to and fro, everything ends on the new one.
+// `npm run test:upgrade` runs the previous release and this version side by side (test/upgrade/main.ts). `-- --from REF`
+// takes another commit. `-- --record COMMIT` freezes the data of that release instead (test/upgrade/frozen/record.ts).
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'
@@ -15,7 +15,7 @@ const { status } = spawnSync(
     '--conditions=@celeriac/source',
     '--import',
     'tsx',
-    join(root, 'test', 'upgrade', 'main.ts'),
+    join(root, 'test', 'upgrade', process.argv.includes('--record') ? 'frozen/record.ts' : 'main.ts'),
     ...process.argv.slice(2),
   ],
   {

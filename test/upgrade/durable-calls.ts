@@ -1,7 +1,7 @@
 import { pathToFileURL } from 'node:url'
 import { expect } from 'vitest'
 import { until } from '../support/until.ts'
-import { hasLocks, placeModule, type Service, thisVersion, type Version } from './version.ts'
+import { placeModule, type Service, thisVersion, type Version } from './version.ts'
 
 type Start = (version: Version, args: readonly string[], env: Record<string, string>) => Promise<Service>
 
@@ -51,8 +51,7 @@ export async function leaveDurableCalls(
     const travelling = await withWorker(thisVersion, 'new', async (app) => {
       const { value: failure } = await app.failures({ task: 'broken' }).next()
       expect(failure.error.message).toBe('old')
-      if (hasLocks(old))
-        expect([failure.tags, (await app.findCall(failure.id)).tags]).toEqual([['old'], ['old']])
+      expect([failure.tags, (await app.findCall(failure.id)).tags]).toEqual([['old'], ['old']])
       await failure.retry()
       await expect((await app.result(failure.id).followRetries()).get({ timeout: 120 })).rejects.toThrow(
         'new',

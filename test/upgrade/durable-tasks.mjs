@@ -23,8 +23,7 @@ export function createApp(options) {
   declare('single', failOnNew, { unique: { for: 0 } })
   declare('side', () => SIDE)
   declare('remember', remember, { durable: true })
-  // Tags came with `findCall`, and earlier releases refuse the option.
-  declare('broken', () => Promise.reject(new Error(SIDE)), 'findCall' in app ? { tags: () => [SIDE] } : {})
+  declare('broken', () => Promise.reject(new Error(SIDE)), { tags: () => [SIDE] })
   declare('held', holdOnOld, { concurrency: [{ key: () => 'all', max: () => 1 }, { max: 5 }] })
   return app
 }

@@ -1,5 +1,5 @@
 /**
- * Two versions side by side: `npm run test:upgrade -- --from <git ref>`. Runs start on the old version, the database is
+ * Two versions side by side: `npm run test:upgrade`. Runs start on the previous release, the database is
  * migrated under it, schedulers and workers of both work together, partitions go from the old to the new one and back,
  * and everything ends on the new one. Each run must succeed, nothing may be parked, no transition be refused, and each due time
  * of a schedule be fired once.
@@ -19,48 +19,21 @@ import {
 import amqp from 'amqplib'
 import pg from 'pg'
 import { ApiClient } from '../support/api-client.ts'
+import { root } from '../support/processes.ts'
 import { until } from '../support/until.ts'
-import {
-  leavePredictionToken,
-  leaveSensitiveRun,
-  leaveTokens,
-  refusePredictionToken,
-  registerSensitiveDag,
-} from './access.ts'
-import { openOldDirectory } from './data-directory.ts'
 import { leaveDurableCalls } from './durable-calls.ts'
 import { leaveEarlierRuns } from './earlier-runs.ts'
 import { checkMixedFleet, leaveUnsentRevocation } from './fleet.ts'
-import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
-import { runWithScheduling } from './scheduling.ts'
-import { leaveHeldModel, leaveSoundModel } from './held-models.ts'
-import { takeOverLimitedCalls } from './limited-calls.ts'
 import { mixTaskWorkers } from './mixed-calls.ts'
-import { leaveOwnTraining } from './own-training.ts'
-import { leaveAppendedRows } from './receipts.ts'
-import {
-  command,
-  hasEditions,
-  hasLocks,
-  hasTeams,
-  hasWorkflows,
-  oldVersion,
-  Service,
-  thisVersion,
-  type Version,
-} from './version.ts'
-import { eagerViews, runWithoutViews } from './views.ts'
-import { leaveWaitingRun } from './waiting-run.ts'
+import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
+import { registerFanOut, runFanOut, runWithScheduling } from './scheduling.ts'
+import { buildRelease, command, previousRelease, run, Service, thisVersion, type Version } from './version.ts'
+import { eagerViews, runWithViews } from './views.ts'
 import { leaveTaskCall, takeOverWaitingTask } from './waiting-task.ts'
-import { checkFanOut, checkRefusal, refuseNewDocuments, registerFanOut, submitFanOut } from './workflows.ts'
 
 const { values } = parseArgs({
-  options: { from: { type: 'string' }, runs: { type: 'string', default: '12' } },
+  options: { from: { type: 'string', default: previousRelease }, runs: { type: 'string', default: '12' } },
 })
-if (values.from === undefined) {
-  console.error('--from <git ref>, and optionally --runs <number per phase>')
-  process.exit(2)
-}
 const runsPerPhase = Number(values.runs)
 const token = 'test-token'
 const beganAt = performance.now()
@@ -109,7 +82,7 @@ async function submit(to: Service, seconds: number): Promise<void> {
   log(`${runsPerPhase} runs submitted to the ${to.label}`)
 }
 
-/** By the database: old versions have no metric of it. The owner's name holds its process id. */
+/** The owner's name holds its process id. */
 async function partitionsOf({ child }: Service): Promise<number> {
   const [row] = await sql<{ n: string }>(
     `select count(*) as n from partitions where owner like '%-${child.pid}-%'`,
@@ -152,21 +125,14 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const table = ['a,b', ...Array.from({ length: 100 }, (_, row) => `${row},${row % 7}`), ''].join('\n')
   await apiOf(oldScheduler).json('POST', '/api/v1/datasets?id=7&name=numbers', table, 'text/csv')
   await untilOwned(oldScheduler, (owned) => owned === 8)
-  const checkTaskCall = hasWorkflows(old) ? await leaveTaskCall(old, apiOf(oldScheduler), start) : null
-  const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(apiOf(oldScheduler), old) : null
-  const checkHeldModel = hasWorkflows(old) ? await leaveHeldModel(apiOf(oldScheduler), old) : null
-  const checkReceipts = hasWorkflows(old) ? await leaveAppendedRows(apiOf(oldScheduler), sql) : null
-  const checkTokens = hasWorkflows(old) ? await leaveTokens(apiOf(oldScheduler)) : null
-  const finishTraining = hasTeams(old) ? await leaveOwnTraining(apiOf(oldScheduler)) : null
-  const checkPredictionToken = hasTeams(old) ? await leavePredictionToken(apiOf(oldScheduler)) : null
-  const earlierRuns = hasTeams(old) ? await leaveEarlierRuns(apiOf(oldScheduler), sql) : null
-  const checkSoundModel = hasTeams(old) ? await leaveSoundModel(apiOf(oldScheduler)) : null
+  const checkTaskCall = await leaveTaskCall(old, apiOf(oldScheduler), start)
+  const earlierRuns = await leaveEarlierRuns(apiOf(oldScheduler), sql)
   const servers = { broker: amqpUrl, backend: databaseUrl.href, prefix: topology.prefix }
-  const finishDurableCalls = hasEditions(old) ? await leaveDurableCalls(old, servers, start) : null
+  const finishDurableCalls = await leaveDurableCalls(old, servers, start)
   await submit(oldScheduler, 3)
   await makeSchedules(apiOf(oldScheduler))
-  // From 0.6.0, the very first start counts as a change of broker.
-  const brokerChange = hasLocks(old) ? await readBrokerChange() : null
+  // The very first start counts as a change of broker.
+  const brokerChange = await readBrokerChange()
 
   const upgraded = await command(thisVersion, ['migrate'], env)
   if (upgraded.code !== 0) throw new Error(upgraded.output)
@@ -175,71 +141,41 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const newScheduler = await start(thisVersion, ['scheduler'])
   const newWorker = await start(thisVersion, worker)
   await untilOwned(newScheduler, (owned) => owned === 4)
-  if (hasWorkflows(old) && (await readBrokerChange()) !== brokerChange)
-    throw new Error('the upgrade was taken for a new broker')
+  if ((await readBrokerChange()) !== brokerChange) throw new Error('the upgrade was taken for a new broker')
   await submit(oldScheduler, 1)
   await submit(newScheduler, 1)
   await resubmitDocuments(apiOf(oldScheduler), apiOf(newScheduler))
   submitted.push(...(await runDraft(apiOf(oldScheduler), apiOf(newScheduler))))
   log('documents resubmitted to both, and a draft run')
-  if (!hasWorkflows(old)) await refuseNewDocuments(apiOf(oldScheduler))
-  await registerFanOut(apiOf(newScheduler))
-  if (checkTokens) {
-    await checkTokens(apiOf(oldScheduler))
-    await checkTokens(apiOf(newScheduler))
-    if (checkPredictionToken) await checkPredictionToken(apiOf(newScheduler))
-    else await refusePredictionToken(apiOf(oldScheduler), apiOf(newScheduler))
-    log('old tokens keep their rights, and a prediction token gains none')
-    await registerSensitiveDag(apiOf(newScheduler))
-  }
 
+  await registerFanOut(apiOf(newScheduler))
   const checkRevocation = await leaveUnsentRevocation(apiOf(newScheduler), sql, env)
   log('the new scheduler is killed: its partitions go back to the old one')
   await newScheduler.stop('SIGKILL')
   await untilOwned(oldScheduler, (owned) => owned === 8)
   await submit(oldScheduler, 1)
-  await earlierRuns?.fireOnOld()
-  const fanOut = await submitFanOut(apiOf(oldScheduler))
-  submitted.push(fanOut)
-  if (!hasWorkflows(old)) {
-    await checkRefusal(apiOf(oldScheduler), fanOut, () => oldScheduler.output)
-    log('the old scheduler refuses documents and runs that wait, fan out or pass values')
-  }
-  const finishSensitiveRun = hasWorkflows(old)
-    ? await leaveSensitiveRun(apiOf(oldScheduler), old, () => oldScheduler.output)
-    : null
+  await earlierRuns.fireOnOld()
+  submitted.push(await runFanOut(apiOf(oldScheduler)))
+  log('the old scheduler alone has run a version that the new one published')
   const secondScheduler = await start(thisVersion, ['scheduler'])
   await untilOwned(secondScheduler, (owned) => owned === 4)
-  await checkRevocation(old)
-  await checkMixedFleet(apiOf(secondScheduler), old)
+  await checkRevocation()
+  await checkMixedFleet(apiOf(secondScheduler))
   log('workers of both versions are listed, answer, and know the revocations')
 
   log('the old scheduler is killed')
   await oldScheduler.stop('SIGKILL')
   await untilOwned(secondScheduler, (owned) => owned === 8)
   await submit(secondScheduler, 1)
-  await checkFanOut(apiOf(secondScheduler), fanOut)
-  if (finishSensitiveRun) {
-    submitted.push(await finishSensitiveRun(apiOf(secondScheduler)))
-    log('the sensitive run of the old scheduler has ended, and its value is hidden')
-  }
-  // The old scheduler may have parked the announcement of the run that it refused.
-  await command(thisVersion, ['parked', 'replay', '--all', '--reason', 'INTERNAL_ERROR'], env)
   await newWorker.stop()
   submitted.push(await runWithScheduling(apiOf(secondScheduler)))
   log('the old worker alone has run a document with a pool, a parameter and the cache')
   const secondWorker = await start(thisVersion, worker, eagerViews)
   log('the old worker is stopped')
   await oldWorker.stop()
-  submitted.push(await runWithoutViews(apiOf(secondScheduler), old))
-  log('no view was committed that the old worker could not read')
-  await checkTaskCall?.(apiOf(secondScheduler))
-  if (finishWaitingRun) submitted.push(...(await finishWaitingRun(apiOf(secondScheduler))))
-  if (checkHeldModel) submitted.push(...(await checkHeldModel(apiOf(secondScheduler))))
-  if (checkReceipts) submitted.push(...(await checkReceipts(apiOf(secondScheduler))))
-  if (finishTraining) submitted.push(await finishTraining(apiOf(secondScheduler)))
-  if (earlierRuns) submitted.push(...(await earlierRuns.check(apiOf(secondScheduler))))
-  if (checkSoundModel) submitted.push(...(await checkSoundModel(apiOf(secondScheduler))))
+  submitted.push(await runWithViews(apiOf(secondScheduler)))
+  await checkTaskCall(apiOf(secondScheduler))
+  submitted.push(...(await earlierRuns.check(apiOf(secondScheduler))))
   const fired = await endSchedules(apiOf(secondScheduler))
   log(`${fired} due times of a schedule, each fired once`)
 
@@ -256,56 +192,17 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   )
   await takeOverWaitingTask(old, env, start)
   log('a new worker has answered a call that waited in the old queue')
-  if (hasWorkflows(old)) {
-    await takeOverLimitedCalls(old, env, start)
-    log('a new worker has ended the limited calls that an old one left waiting')
-  }
-  if (finishDurableCalls) {
-    const waiting = await sql('select from task_calls where waits_until > now()')
-    if (waiting.length !== 1) throw new Error('the history has lost the wait of the durable call')
-    await finishDurableCalls()
-    log('a new worker has ended the durable, failed and held calls that an old one left')
-  }
-  if (hasTeams(old)) {
-    await mixTaskWorkers(old, databaseUrl.href, start)
-    log('callers and task workers of both versions have worked together, on both brokers')
-  }
-  if (!hasEditions(old)) {
-    await apiOf(secondScheduler).json('PUT', '/api/v1/teams/vault', '{"private":true}')
-    await requireRefusal(old, env, 'while a team is private')
-    await apiOf(secondScheduler).json('DELETE', '/api/v1/teams/vault')
-  }
-  await restartOld(old, env, start)
+  const waiting = await sql('select from task_calls where waits_until > now()')
+  if (waiting.length !== 1) throw new Error('the history has lost the wait of the durable call')
+  await finishDurableCalls()
+  log('a new worker has ended the durable, failed and held calls that an old one left')
+  await mixTaskWorkers(old, databaseUrl.href, start)
+  log('callers and task workers of both versions have worked together, on both brokers')
+  await (await start(old, ['scheduler'])).stop()
+  log('the old version starts again on the migrated database')
   await secondWorker.stop()
   await secondScheduler.stop()
   await judge(ended, submitted.length + fired)
-}
-
-/** A version that can tell starts on a database that is ahead of it by compatible migrations alone; others refuse it. */
-async function restartOld(
-  old: Version,
-  env: Readonly<Record<string, string>>,
-  start: (version: Version, args: readonly string[]) => Promise<Service>,
-): Promise<void> {
-  const { output } = await command(old, ['migrate', '--status'], env)
-  log(`to the old version the database is ${output.trim()}`)
-  const isCompatible =
-    /ahead of this version: [^;]*\(compatible\)/.test(output) && !output.includes('(breaking)')
-  if (isCompatible || /^current: /m.test(output)) {
-    await (await start(old, ['scheduler'])).stop()
-    return
-  }
-  await requireRefusal(old, env, 'on the new database')
-}
-
-async function requireRefusal(
-  old: Version,
-  env: Readonly<Record<string, string>>,
-  when: string,
-): Promise<void> {
-  const { code } = await command(old, ['scheduler'], { ...env, CELERIAC_HTTP_PORT: '0' })
-  if (code !== 78) throw new Error(`the old version ends with exit code ${code} ${when}, not 78`)
-  log(`the old version refuses to start ${when} (exit code 78)`)
 }
 
 /** Throws unless everything went as if there had been one version only. */
@@ -333,8 +230,8 @@ async function judge(ended: readonly { state: string; n: string }[], runs: numbe
 const dataDir = await mkdtemp(join(tmpdir(), 'celeriac-upgrade-'))
 let code = 0
 try {
-  const old = oldVersion(values.from, log)
-  await openOldDirectory(old, log)
+  const commit = run('git', ['rev-parse', '--short=12', `${values.from}^{commit}`]).trim()
+  const old = buildRelease(commit, join(root, '.cache', 'upgrade', commit))
   await sql(`create database ${name}`, adminUrl)
   await work(old, {
     CELERIAC_DATA_DIR: dataDir,
@@ -345,7 +242,6 @@ try {
     // The example tasks take any result backend from this variable.
     CELERIAC_REDIS_URL: 'rpc://',
     CELERIAC_QUEUE_PREFIX: `${name}.`,
-    ...(hasWorkflows(old) && { CELERIAC_CONNECTION_WH: databaseUrl.href }),
   })
   log('passed')
 } catch (error) {

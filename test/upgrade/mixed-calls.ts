@@ -2,7 +2,7 @@ import { pathToFileURL } from 'node:url'
 import { useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect } from 'vitest'
 import { leaveDurableCalls } from './durable-calls.ts'
-import { hasEditions, placeModule, type Service, thisVersion, type Version } from './version.ts'
+import { placeModule, type Service, thisVersion, type Version } from './version.ts'
 
 type Env = Readonly<Record<string, string>>
 type Start = (version: Version, args: readonly string[], env: Env) => Promise<Service>
@@ -19,8 +19,8 @@ export async function mixTaskWorkers(old: Version, databaseUrl: string, start: S
   try {
     await mixOn({ broker: rabbit.url, backend: databaseUrl, prefix }, old, start)
     const onRedis = { broker: `${redis.url}?global_keyprefix=${redis.keyPrefix}`, prefix }
-    const finishDurableCalls = hasEditions(old) ? await leaveDurableCalls(old, onRedis, start) : null
-    await finishDurableCalls?.()
+    const finishDurableCalls = await leaveDurableCalls(old, onRedis, start)
+    await finishDurableCalls()
     await mixOn(onRedis, old, start)
   } finally {
     await rabbit.remove({ queues: [`${prefix}durable`, `${prefix}celeriac.copies.durable`], exchanges: [] })

@@ -27,7 +27,7 @@ export function createApp(options) {
     const answer = await ctx.call('child', app.signature('increment', { args: [n] }))
     return [answer, await ctx.waitFor('go', { timeout: 600 })]
   }
-  if ('emit' in app) declare('parent', parent, { durable: true, queue: `${options.prefix}durable` })
+  declare('parent', parent, { durable: true, queue: `${options.prefix}durable` })
   return app
 }
 

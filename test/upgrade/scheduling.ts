@@ -1,6 +1,5 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { ApiClient } from '../support/api-client.ts'
-import { readNumber, thisVersion, type Version } from './version.ts'
 
 const document = `
 name: upgrade-scheduling
@@ -24,13 +23,21 @@ export async function runWithScheduling(api: ApiClient): Promise<string> {
   return id
 }
 
-/** A data set that the old version stored has a key in the cache like any other. */
-export async function cacheOldData(api: ApiClient, old: Version): Promise<void> {
-  const first = await runWithScheduling(api)
-  const second = await runWithScheduling(api)
-  const readReuse = async (id: string) => (await api.json('GET', `/api/v1/runs/${id}`)).operators[0].reuse
-  // An old entry is valid until the Python package changes, as it does with each version number. A miss can name a run too.
-  const { kind, run } = await readReuse(first)
-  const isOldEntry = kind === 'hit' && readNumber(old) === readNumber(thisVersion)
-  deepStrictEqual(await readReuse(second), { kind: 'hit', run: isOldEntry ? run : first })
+const fanOut = `
+name: fan-out
+dag:
+  operator_details:
+    each: {algo_name: algo_local_test_sleep, params: {seconds: 0}, for_each: [1, 2, 3]}
+`
+
+export async function registerFanOut(api: ApiClient): Promise<void> {
+  await api.json('POST', '/api/v1/dags', fanOut, 'application/yaml')
+}
+
+/** Returns the id of the run. */
+export async function runFanOut(api: ApiClient): Promise<string> {
+  const { id } = await api.json<{ id: string }>('POST', '/api/v1/dags/fan-out/runs', '{}')
+  const { operators } = await api.waitFor(id, ['succeeded'])
+  deepStrictEqual(operators[0].metrics['items'], 3)
+  return id
 }

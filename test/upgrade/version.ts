@@ -1,72 +1,47 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { copyFileSync, existsSync, mkdirSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { asPacked, freePort, root } from '../support/processes.ts'
 import { until } from '../support/until.ts'
 
-/** A built checkout of the project: this one, or an older commit in a working tree of its own. */
+/** A built checkout of the project: this one, or a release in a folder of its own. */
 export interface Version {
   readonly name: string
   readonly folder: string
 }
 
+/** The commit of 0.6.0. Its processes must work beside those of this version. */
+export const previousRelease = 'f02eb430'
+
 export const thisVersion: Version = { name: 'new', folder: root }
-
-export const readNumber = ({ folder }: Version): string =>
-  JSON.parse(readFileSync(join(folder, 'apps/cli/package.json'), 'utf8')).version
-
-/** Whether its workers accept a list of revoked ids in `hello`, as releases from 0.2.0 do. */
-export const readsRevokedLists = ({ folder }: Version): boolean =>
-  existsSync(join(folder, 'packages/store/migrations/0019_partition_layout.sql'))
-
-/** Whether it has waits, items, child runs, approvals and the task history, as releases from 0.3.0 do. */
-export const hasWorkflows = ({ folder }: Version): boolean =>
-  existsSync(join(folder, 'packages/store/migrations/0034_run_annotations.sql'))
-
-/** Whether it has teams, sensitive operators, exact values and models from users' code, as releases from 0.4.0 do. */
-export const hasTeams = ({ folder }: Version): boolean =>
-  existsSync(join(folder, 'packages/store/migrations/0051_acknowledgements.sql'))
-
-/** Whether it has editions, durable calls, pauses of workers, private teams and verdicts, as releases after 0.4.0 do. */
-export const hasEditions = ({ folder }: Version): boolean =>
-  existsSync(join(folder, 'packages/store/migrations/0061_model_verdicts.sql'))
-
-/** Whether it has locks, named bands and tags of calls, as releases from 0.6.0 do. */
-export const hasLocks = ({ folder }: Version): boolean =>
-  existsSync(join(folder, 'packages/store/migrations/0065_locks.sql'))
 
 /** Copies a module of tasks into the version's folder, where it imports that version. */
 export function placeModule({ folder }: Version, name: string): string {
-  const file = join(folder, '.cache', name)
+  const file = join(folder, '.cache', basename(name))
   mkdirSync(join(folder, '.cache'), { recursive: true })
   copyFileSync(join(import.meta.dirname, name), file)
   return file
 }
 
-const worktrees = join(root, '.cache', 'upgrade')
-
-/** Checks the commit out beside the project, installs and builds it. What is there already is used again. */
-export function oldVersion(ref: string, log: (line: string) => void): Version {
-  const commit = run('git', ['rev-parse', '--verify', `${ref}^{commit}`], root).trim()
-  const folder = join(worktrees, commit.slice(0, 7))
-  if (!existsSync(folder)) {
-    log(`${ref}: working tree in ${folder}`)
-    run('git', ['worktree', 'add', '--detach', folder, commit], root)
+/** Unpacks the commit into the folder, and installs and builds it. A folder that is built already is used again. */
+export function buildRelease(commit: string, folder: string): Version {
+  if (!existsSync(join(folder, 'apps/cli/dist'))) {
+    mkdirSync(folder, { recursive: true })
+    run('git', ['archive', `--output=${join(folder, 'sources.tar')}`, commit], root)
+    run('tar', ['-xf', 'sources.tar'], folder)
+    run('npm', ['ci', '--no-audit', '--no-fund', '--prefer-offline', '--ignore-scripts'], folder)
+    // Only the command and its packages run here, and their types were checked before the release.
+    run('npx', ['tsc', '-b', 'apps/cli', '--noCheck'], folder)
   }
-  if (!existsSync(join(folder, 'node_modules'))) {
-    log(`${ref}: npm ci`)
-    run('npm', ['ci', '--no-audit', '--no-fund', '--prefer-offline'], folder)
-  }
-  log(`${ref}: build`)
-  // Only the command and its packages run here, and their types were checked before the release.
-  run('npx', ['tsc', '-b', 'apps/cli', '--noCheck'], folder)
-  return { name: `old (${commit.slice(0, 7)})`, folder }
+  return { name: 'old', folder }
 }
 
-function run(command: string, args: readonly string[], cwd: string): string {
-  const { status, stdout, stderr } = spawnSync(command, args, { cwd, encoding: 'utf8' })
-  if (status !== 0) throw new Error(`${command} ${args.join(' ')}:\n${stdout}${stderr}`)
+/** Returns the program's output, and throws it if the program fails. */
+export function run(program: string, args: readonly string[], cwd = root, env = {}): string {
+  const options = { cwd, env: { ...process.env, ...env }, encoding: 'utf8' } as const
+  const { status, stdout, stderr } = spawnSync(program, args, options)
+  if (status !== 0) throw new Error(`${program} ${args.join(' ')}:\n${stdout}${stderr}`)
   return stdout
 }
 

@@ -1,11 +1,11 @@
 """Writes or reads artifacts of every kind, with whichever version of the package is on the path.
 
-`python released_artifacts.py write ROOT` trains and fits, and lists the artifacts in `ROOT/written.json`.
+`python released_artifacts.py write ROOT` trains and fits, lists the artifacts in `ROOT/written.json`, and stores
+their answers in `ROOT/expected.json`.
 `python released_artifacts.py read ROOT NAME` uses each of them, and stores the answers in `ROOT/NAME.json`.
 """
 
 import datetime
-import importlib
 import json
 import os
 import re
@@ -14,13 +14,21 @@ import traceback
 import uuid
 from pathlib import Path
 
+import joblib
 import numpy as np
 import pandas as pd
+from sklearn.linear_model import LogisticRegression
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import StandardScaler
 
 import celeriac
 from celeriac.artifacts.tables import TableArtifact
+from celeriac.runner.operator_task import execute
+from celeriac.serving.deployments import Deployment
 
 PACKAGE = Path(celeriac.__file__).parent
+ROOT = "<root>"  # It stands for the folder in `written.json`, so that the folder can be moved.
+RUN_ID = "00000000-0000-4000-8000-000000000001"  # A moved store recognises its references by this shape.
 NUMBERS = ["amount", "visits"]
 BINARY, MULTI, REGRESSION = {"y_col": "y"}, {"y_col": "grade"}, {"y_col": "spent", "task": "regression"}
 TREES = [target | {"n_estimators": 5} for target in (BINARY, MULTI, REGRESSION)]
@@ -52,7 +60,7 @@ class CityRate:
         return rows.assign(rate=rows.city.map(self.rates))
 """
 TRANSFORMS = {
-    "binning": [BINARY | {"columns": NUMBERS}],
+    "binning": [BINARY | {"columns": NUMBERS}, {"edges": {"amount": [30, 60]}}],
     "cast": [{"types": {"price": "float"}, "thousands": ","}],
     "date_parts": [{"columns": ["day"]}],
     "derive": [{"expressions": [{"name": "ratio", "expression": "amount / visits"}]}],
@@ -72,9 +80,6 @@ TRANSFORMS = {
     "tfidf": [{"columns": ["note"]}],
     "trim_text": [{"columns": ["city"], "case": "upper"}],
 }
-BINNING = PACKAGE / "transforms/binning.py"
-if BINNING.exists() and "class Bands" in BINNING.read_text():  # It came with 0.6.0.
-    TRANSFORMS["binning"].append({"edges": {"amount": [30, 60]}})
 # These have no input for a transform, so `derive` applies theirs.
 DERIVED = {"flag_rows", "replace_values", "split_column", "trim_text"}
 CUSTOM_TRAINER = """
@@ -103,12 +108,6 @@ def run(inputs, params):
 APPLY_RULE = "def run(inputs, params): return inputs[0].assign(cost=inputs[1].predict(inputs[0]))"
 
 
-def import_first(*names):
-    """Looks at the files, so that only the artifacts depend on the table of moved modules."""
-    name = next(name for name in names if (PACKAGE / f"{name.replace('.', '/')}.py").exists())
-    return importlib.import_module(f"celeriac.{name}")
-
-
 def make_orders(seed, count):
     random = np.random.default_rng(seed)
     amount, visits = random.uniform(1, 100, count).round(2), random.integers(1, 9, count)
@@ -132,16 +131,16 @@ def run(root, name, params, *inputs, **more):
     """Returns the outputs in the order of their ports."""
     operator = f"{name}-{uuid.uuid4().hex[:8]}"
     task = {
-        "run_id": "run-1",
+        "run_id": RUN_ID,
         "operator_id": operator,
         "attempt": 1,
         "algo_name": f"algo_local_{name}",
         "params": params,
         "inputs": {str(port): [given] for port, given in enumerate(inputs)},
-        "output_prefix": (root / "runs/run-1" / operator / "1").as_uri(),
+        "output_prefix": (root / "runs" / RUN_ID / operator / "1").as_uri(),
         "artifact_root": root.as_uri(),
     }
-    outputs = import_first("runner.operator_task", "operator_task").execute(task | more)["outputs"]
+    outputs = execute(task | more)["outputs"]
     return [outputs[port] for port in sorted(outputs)]
 
 
@@ -153,8 +152,7 @@ def upload(root, name, rows):
 
 def list_cases(table):
     for name, variants in table.items():
-        if (PACKAGE / f"algorithms/algo_local_{name}.py").exists():
-            yield from ((f"{name}-{index}", name, params) for index, params in enumerate(variants))
+        yield from ((f"{name}-{index}", name, params) for index, params in enumerate(variants))
 
 
 def install_custom_trainer(folder):
@@ -165,6 +163,15 @@ def install_custom_trainer(folder):
     (folder / "algo_local_custom.json").write_text(json.dumps(manifest))
     (folder / "algo_local_custom.py").write_text(CUSTOM_TRAINER)
     os.environ["CELERIAC_ALGORITHMS_DIR"] = str(folder)
+
+
+def import_model(root, name, estimator):
+    """Uploads a pickle as `celeriac models register` does, and returns its deployment."""
+    folder = root / "runs" / RUN_ID / name / "upload"
+    folder.mkdir(parents=True)
+    joblib.dump(estimator, folder / "model")
+    (folder / "grant.json").write_text('{"may_run_code": true}')
+    return run(root, "model_import", {"name": "m"}, operator_id=name)[0]
 
 
 def write(root):
@@ -183,13 +190,15 @@ def write(root):
         train(case, name, params, table)
     install_custom_trainer(root / "algorithms")
     train("custom", "custom", {"y_col": "spent"}, scaled)
-    if (PACKAGE / "steps/objects.py").exists():
-        ports = [{"name": "model", "type": "Model"}, {"name": "rule", "type": "Object"}]
-        model, rule = run(root, "python", {"code": OWN_TRAINING, "outputs": ports}, raw)
-        written["returned scores"] = ["run", "model_predict", unseen, model]
-        written["returned served"] = ["serve", run(root, "model_deploy", {"name": "m"}, model)[0]]
-        written["returned deployed again"] = ["deploy", model]
-        written["object applied"] = ["object", unseen, rule]
+    ports = [{"name": "model", "type": "Model"}, {"name": "rule", "type": "Object"}]
+    model, rule = run(root, "python", {"code": OWN_TRAINING, "outputs": ports}, raw)
+    written["returned scores"] = ["run", "model_predict", unseen, model]
+    written["returned served"] = ["serve", run(root, "model_deploy", {"name": "m"}, model)[0]]
+    written["returned deployed again"] = ["deploy", model]
+    written["object applied"] = ["object", unseen, rule]
+    orders = make_orders(1, 200)
+    pipeline = make_pipeline(StandardScaler(), LogisticRegression()).fit(orders[NUMBERS], orders.y)
+    written["imported served"] = ["serve", import_model(root, "imported", pipeline)]
 
     for case, name, params in list_cases(TRANSFORMS):
         table, *others = run(root, name, params, raw)
@@ -198,12 +207,13 @@ def write(root):
         numbers = TableArtifact(table["uri"]).read().to_pandas().select_dtypes("number").dropna(axis=1)
         train(case, "model_2c_l", BINARY | {"x_cols": list(numbers.columns.drop(["y", "spent"]))}, table)
 
-    os.environ["CELERIAC_LARGE_TABLE_ROWS"] = "1"  # Releases that have views now write them.
+    os.environ["CELERIAC_LARGE_TABLE_ROWS"] = "1"  # Operators now write views.
     part = run(root, "split_data", {"split_type": 1, "ext1": 0.8, "seed": 3}, raw, view_ports=[0, 1])[0]
     written["split view"] = ["table", part]
     for case, name, params in list_cases(TRANSFORMS | {"filter": [{"expression": "visits > 2"}]}):
         written[f"{case} view"] = ["table", run(root, name, params, part, view_ports=[0])[0]]
-    (root / "written.json").write_text(json.dumps(written))
+    (root / "written.json").write_text(json.dumps(written).replace(root.as_uri(), ROOT))
+    read(root, "expected", "(?!.* deployed again)")
 
 
 def use(root, action, *given):
@@ -216,7 +226,7 @@ def use(root, action, *given):
         return use(root, "table", run(root, "python", params, *given)[0])
     if action == "table":
         return TableArtifact(given[0]["uri"]).read().to_pylist()
-    deployment = import_first("serving.deployments", "artifacts.deployments").Deployment.load(given[0]["uri"])
+    deployment = Deployment.load(given[0]["uri"])
     names = [each["name"] for each in deployment.signature]
     return deployment.predict(json.loads(make_orders(2, 20)[names].to_json(orient="records")))
 
@@ -224,7 +234,7 @@ def use(root, action, *given):
 def read(root, name, pattern=""):
     """Uses the cases whose names match the pattern."""
     answers, errors = {}, {}
-    for case, recipe in json.loads((root / "written.json").read_text()).items():
+    for case, recipe in json.loads((root / "written.json").read_text().replace(ROOT, root.as_uri())).items():
         if not re.match(pattern, case):
             continue
         try:

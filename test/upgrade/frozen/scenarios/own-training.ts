@@ -1,7 +1,7 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import { expect } from 'vitest'
-import type { ApiClient } from '../support/api-client.ts'
-import { until } from '../support/until.ts'
+import { until } from '../../../support/until.ts'
+import { get, post, rerun, type Scenario } from '../scenario.ts'
 
 const document = `
 name: upgrade-own
@@ -54,33 +54,24 @@ dag:
               ctx.value("seen", [Path("epoch").read_text(), (inputs[0] / "bias.txt").read_text(), inputs[1].factor])
 `
 
-/**
- * Has the old release serve a model from a user's code, and leave a curve, a file, a folder, an object and a checkpoint in a
- * failed run. The returned function checks that this version reads them all, finishes the run and returns its id.
- */
-export async function leaveOwnTraining(old: ApiClient): Promise<(now: ApiClient) => Promise<string>> {
-  const { id } = await old.submit(document)
-  const { operators } = await old.waitFor(id, ['failed'])
-  expect(operators.flatMap(({ error }) => error?.message ?? [])).toEqual([
-    expect.stringContaining('interrupted'),
-  ])
-  const tracking = `/api/v1/runs/${id}/operators/train/tracking`
-  const read = (api: ApiClient) =>
-    Promise.all([api.json('GET', tracking), api.json('GET', `${tracking}/curve?name=loss`)])
-  const written = await read(old)
-  expect(written[0]).toMatchObject({ curves: [{ name: 'loss', count: 3 }] })
-
-  return async (now) => {
-    expect(await read(now)).toMatchObject(written)
-    deepStrictEqual(await (await now.request('GET', `${tracking}/file?name=bias.txt`)).text(), '7')
+/** A served model from a user's code, and a curve, a file, a folder, an object and a checkpoint in a failed run. */
+export const ownTraining: Scenario = {
+  async leave({ api }) {
+    const { id, operators } = await api.waitFor((await api.submit(document)).id, ['failed'])
+    expect(operators.flatMap(({ error }) => error?.message ?? [])).toEqual([
+      expect.stringContaining('interrupted'),
+    ])
+    return { id, curve: await get(api, `runs/${id}/operators/train/tracking/curve?name=loss`) }
+  },
+  async check({ api }, { id, curve }) {
+    const tracking = `runs/${id}/operators/train/tracking`
+    expect(await get(api, `${tracking}/curve?name=loss`)).toMatchObject(curve)
+    deepStrictEqual(await (await api.request('GET', `/api/v1/${tracking}/file?name=bias.txt`)).text(), '7')
     const { predictions } = await until(() =>
-      now.json('POST', '/api/v1/models/upgrade-own/predict', '{"rows":[{"age":20}]}'),
+      post(api, 'models/upgrade-own/predict', { rows: [{ age: 20 }] }),
     )
     expect(predictions).toMatchObject([{ predict_result: 30 }])
-    await now.json('POST', `/api/v1/runs/${id}/rerun`, '{}')
-    await now.waitFor(id, ['succeeded'])
-    const { values } = await now.json('GET', `/api/v1/runs/${id}/operators/resume`)
-    deepStrictEqual(values.seen, ['5', '7', 3])
-    return id
-  }
+    await rerun(api, id)
+    deepStrictEqual((await get(api, `runs/${id}/operators/resume`)).values.seen, ['5', '7', 3])
+  },
 }

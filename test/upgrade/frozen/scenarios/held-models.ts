@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import type { ApiClient } from '../support/api-client.ts'
-import { hasTeams, type Version } from './version.ts'
+import type { ApiClient } from '../../../support/api-client.ts'
+import type { Scenario } from '../scenario.ts'
 
 const documentOf = (model: string): string => `
 name: tries-${model}
@@ -31,20 +31,17 @@ async function findServedVersion(api: ApiClient, model: string): Promise<number 
   return primary?.version
 }
 
-/** Releases before 0.4.0 serve the only version of a model although it is held. Returns the check for after the upgrade. */
-export async function leaveHeldModel(
-  old: ApiClient,
-  version: Version,
-): Promise<(now: ApiClient) => Promise<string[]>> {
-  const first = await deployInDraft(old, 'served')
-  const served = hasTeams(version) ? undefined : 1
-  deepStrictEqual(await findServedVersion(old, 'served'), served)
-  return async (now) => {
-    const later = [await deployInDraft(now, 'served'), await deployInDraft(now, 'tried')]
-    deepStrictEqual(await findServedVersion(now, 'served'), served, 'the upgrade keeps what is served')
-    deepStrictEqual(await findServedVersion(now, 'tried'), undefined, 'a new held version does not serve')
-    return [first, ...later]
-  }
+/** Release 0.3.0 serves the only version of a model although it is held, and later ones do not. */
+export const heldModel: Scenario = {
+  async leave({ api }) {
+    await deployInDraft(api, 'served')
+    return { served: await findServedVersion(api, 'served') }
+  },
+  async check({ api }, { served }) {
+    for (const model of ['served', 'tried']) await deployInDraft(api, model)
+    deepStrictEqual(await findServedVersion(api, 'served'), served, 'the upgrade keeps what is served')
+    deepStrictEqual(await findServedVersion(api, 'tried'), undefined, 'a new held version does not serve')
+  },
 }
 
 const leaking = `
@@ -58,17 +55,19 @@ dag:
     deploy: { algo_name: deploy, params: { name: sound, on_doubt: hold } }
 `
 
-/** The old release records no doubts, so its version counts as sound. Returns the check for after the upgrade. */
-export async function leaveSoundModel(old: ApiClient): Promise<(now: ApiClient) => Promise<string[]>> {
-  const first = await old.waitFor((await old.submit(documentOf('sound'))).id, ['succeeded'])
-  return async (now) => {
-    const second = await now.waitFor((await now.submit(leaking)).id, ['succeeded'])
+/** A version without recorded doubts counts as sound. */
+export const soundModel: Scenario = {
+  async leave({ api }) {
+    await api.waitFor((await api.submit(documentOf('sound'))).id, ['succeeded'])
+    return {}
+  },
+  async check({ api: now }) {
+    await now.waitFor((await now.submit(leaking)).id, ['succeeded'])
     deepStrictEqual(await findServedVersion(now, 'sound'), 1, 'a doubtful version does not displace it')
     const { against_serving: finding } = await now.json<{ against_serving?: { message: string } }>(
       'GET',
       '/api/v1/models/sound/versions/2',
     )
     deepStrictEqual(finding?.message, 'v2 predicts "c", but v1 predicts "b"')
-    return [first.id, second.id]
-  }
+  },
 }
