@@ -46,31 +46,44 @@ export async function makeSchedules(api: ApiClient): Promise<void> {
   await expectNightly([api], 2, 2)
 }
 
-/** Documents come to both versions in turn: the newest is the same to both, and no number is given twice. */
+/** The hour of each version that has been published. */
+const hours = new Map([
+  [1, 1],
+  [2, 2],
+])
+
+/** A release that compiles a document differently gives it a new version, but never a number that another document has. */
+async function publishNightly(api: ApiClient, both: readonly ApiClient[], hour: number): Promise<number> {
+  const { version } = await register(api, hour)
+  if ((hours.get(version) ?? hour) !== hour) throw new Error(`number ${version} was given twice`)
+  hours.set(version, hour)
+  await expectNightly(both, hour, version)
+  return version
+}
+
+/** Documents come to both versions in turn, and the newest is the same to both. */
 export async function resubmitDocuments(old: ApiClient, now: ApiClient): Promise<void> {
-  await expectNightly([old, now], 2, 2)
-  await register(now, 1)
-  await expectNightly([old, now], 1, 1)
-  const { version } = await register(old, 3)
-  if (version !== 3) throw new Error(`the old version gave number ${version} to the third document`)
-  await expectNightly([old, now], 3, 3)
-  await register(now, 2)
-  await expectNightly([old, now], 2, 2)
+  const both = [old, now]
+  await expectNightly(both, 2, 2)
+  const first = await publishNightly(now, both, 1)
+  await publishNightly(old, both, 3)
+  if ((await publishNightly(now, both, 1)) !== first)
+    throw new Error('an unchanged document got a new version')
 }
 
 /** A draft takes a number that the old version must not give again, and is the newest version to neither. */
 export async function runDraft(old: ApiClient, now: ApiClient): Promise<string[]> {
-  const { id } = await now.json<{ id: string }>(
+  const published = await publishNightly(now, [old, now], 2)
+  const { id, dag_version: draft } = await now.json(
     'POST',
     '/api/v1/runs?draft=true',
     documentOf(nightly, 4),
     'application/yaml',
   )
   await now.waitFor(id, ['succeeded'])
-  await expectNightly([old, now], 2, 2)
-  await register(old, 5)
-  await expectNightly([old, now], 5, 5)
-  await register(now, 2)
+  await expectNightly([old, now], 2, published)
+  if (!((await publishNightly(old, [old, now], 5)) > draft))
+    throw new Error(`the draft's number ${draft} was given again`)
   const sketch =
     'name: sketch\ndag: { operator_list: [read], operator_details: { read: { algo_name: algo_local_read_file, params: { data_id: 7 } } } }'
   const tried = await now.json<{ id: string }>(
