@@ -77,13 +77,10 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNoFittingWorker.md'
 
       - alert: CeleriacWorkerLost
-        # Schedulers up to 0.5.0 report only the number.
-        expr: |
-          max by (installation, worker) (celeriac_worker_lost)
-            or on (installation) state:celeriac_workers:max{state="lost"} > 0
+        expr: max by (installation, worker) (celeriac_worker_lost)
         labels: { severity: warning }
         annotations:
-          summary: '{{ with $labels.worker }}The worker {{ . }}{{ else }}{{ $value }} worker(s){{ end }} stopped sending heartbeats without shutting down'
+          summary: 'The worker {{ $labels.worker }} stopped sending heartbeats without shutting down'
           description: The worker was killed, is disconnected or hangs. RabbitMQ redelivers its messages to other workers. The alert clears after 10 minutes.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkerLost.md'
 
@@ -522,12 +519,8 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseLocked.md'
 
       - alert: CeleriacDatabaseErrors
-        # Schedulers up to 0.4.0 have only the histogram.
         expr: |
-          (
-            sum by (installation, instance) (increase(celeriac_store_errors_total[10m]))
-              or sum by (installation, instance) (increase(celeriac_store_operation_duration_seconds_count{outcome="error"}[10m]))
-          ) > 5
+          sum by (installation, instance) (increase(celeriac_store_errors_total[10m])) > 5
             unless on (installation) max_over_time(installation:celeriac_outage:max[10m]) == 1
         for: 2m
         labels: { severity: warning }

@@ -120,7 +120,7 @@ tests:
   - name: 'CeleriacDatabaseErrors fires: an operation fails every minute'
     interval: 1m
     input_series:
-      - series: 'celeriac_store_operation_duration_seconds_count{instance="s1:8780", operation="findRun", outcome="error"}'
+      - series: 'celeriac_store_errors_total{instance="s1:8780"}'
         values: '0+1x30'
     alert_rule_test:
       - alertname: CeleriacDatabaseErrors
@@ -135,7 +135,7 @@ tests:
   - name: 'CeleriacDatabaseErrors is quiet: a failover cost two of them'
     interval: 1m
     input_series:
-      - series: 'celeriac_store_operation_duration_seconds_count{instance="s1:8780", operation="findRun", outcome="error"}'
+      - series: 'celeriac_store_errors_total{instance="s1:8780"}'
         values: '0x5 2x30'
       - series: 'celeriac_store_operation_duration_seconds_count{instance="s1:8780", operation="findRun", outcome="ok"}'
         values: '0+50x30'

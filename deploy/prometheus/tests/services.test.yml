@@ -133,15 +133,15 @@ tests:
   - name: 'CeleriacWorkerLost fires: a worker fell silent'
     interval: 1m
     input_series:
-      - series: 'celeriac_workers{instance="s1:8780", state="lost"}'
-        values: '0 1x20'
+      - series: 'celeriac_worker_lost{instance="s1:8780", worker="w1"}'
+        values: '_ 1x20'
     alert_rule_test:
       - alertname: CeleriacWorkerLost
         eval_time: 2m
         exp_alerts:
-          - exp_labels: { severity: warning, state: lost }
+          - exp_labels: { severity: warning, worker: w1 }
             exp_annotations:
-              summary: '1 worker(s) stopped sending heartbeats without shutting down'
+              summary: 'The worker w1 stopped sending heartbeats without shutting down'
               description: 'The worker was killed, is disconnected or hangs. RabbitMQ redelivers its messages to other workers. The alert clears after 10 minutes.'
               runbook_url: docs/operations/runbooks/CeleriacWorkerLost.md
 
