@@ -14,6 +14,7 @@ const root = join(import.meta.dirname, '..')
 export async function renderReference() {
   const core = await import('@celeriac/core')
   const contracts = await import('@celeriac/contracts')
+  const dag = await import('@celeriac/dag')
   const runtime = await import('@celeriac/runtime')
   const scheduler = await import('@celeriac/scheduler')
   const worker = await import('@celeriac/worker')
@@ -35,7 +36,7 @@ export async function renderReference() {
   const reference = {
     'errors.md': errors(core),
     'warnings.md': warnings(core),
-    'document-problems.md': problems(contracts),
+    'document-problems.md': problems(dag),
     'metrics.md': metrics({ Scheduler: scheduler.schedulerMetrics, Worker: worker.workerMetrics }),
     'configuration.md': configuration(runtime, {
       Scheduler: scheduler.schedulerConfigSchema,
@@ -44,7 +45,7 @@ export async function renderReference() {
       'Command line: inspect, control, events, call, purge, parked': cli.callConfigSchema,
     }),
     'messages.md': withGeneratedEnd('messages.md', [topology(withHistory, queueArguments), states(core)]),
-    'algorithms.md': algorithmPages(algorithms, await import('@celeriac/dag')),
+    'algorithms.md': algorithmPages(algorithms, dag),
     ...api.pages,
     'cli.md': await cliPage(cli),
     'json-output.md': api.linkSchemas('json-output.md', jsonOutputPage(cli, contracts)),

@@ -6,7 +6,8 @@ const refPattern = /^#\/(?:components\/schemas|\$defs)\/(.+)$/
 /** The fields of an object schema. `page` is where the named schemas are described. */
 export function fieldTable(schema, page = '') {
   const required = new Set(schema.required ?? [])
-  const rows = Object.entries(schema.properties ?? {}).map(([name, property]) => [
+  const fields = Object.entries(schema.properties ?? {}).filter(([, { deprecated }]) => deprecated !== true)
+  const rows = fields.map(([name, property]) => [
     `\`${name}\``,
     typeText(property, page),
     required.has(name) ? 'yes' : 'no',

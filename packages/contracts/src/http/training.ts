@@ -137,7 +137,7 @@ export const trainBodySchema = named(
       .optional()
       .describe('Registers the model as a new version.'),
     table_files: z.enum(['always', 'on_demand']).optional().describe('The `table_files` of the DAG.'),
-    edition: z.int().optional().describe('Has no effect.'),
+    edition: z.int().optional().meta({ deprecated: true, description: 'Has no effect.' }),
     name: nameSchema
       .optional()
       .describe('The DAG is called `train-<name>`. Default: the name of the model, else the algorithm.'),
