@@ -42,10 +42,9 @@ BEGIN
 		RAISE EXCEPTION 'fenced' USING ERRCODE = 'ZC001', DETAIL = v_detail;
 	END IF;
 
-	-- A scheduler that does not send p_plan_format knows no dry runs, and only plan format 2, or 1 if it does not send
-	-- p_new_items either. One that sends 3 knows no locks. It sets the run aside for a newer one.
+	-- A scheduler that does not know the format of a run's plan sets the run aside for a newer one. 4 is the newest format.
 	-- The tests are nested, because joined by AND they would be a query in every call.
-	IF coalesce(p_plan_format, 0) < 4 THEN
+	IF p_plan_format < 4 THEN
 		IF EXISTS (
 			SELECT 1
 			FROM (
@@ -54,8 +53,7 @@ BEGIN
 			) w
 			JOIN runs r ON r.id = w.id
 			JOIN dag_versions v ON v.dag_id = r.dag_id AND v.version = r.dag_version
-			WHERE (r.is_dry_run AND p_plan_format IS NULL)
-				OR v.plan_format > coalesce(p_plan_format, CASE WHEN p_new_items IS NULL THEN 1 ELSE 2 END)
+			WHERE v.plan_format > p_plan_format
 		) THEN
 			RAISE EXCEPTION 'the DAG of this run needs a newer scheduler' USING ERRCODE = 'ZC003';
 		END IF;

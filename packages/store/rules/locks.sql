@@ -33,18 +33,3 @@ BEGIN
 	RETURN NULL;
 END
 $$;
-
--- Release 0.5 would only warn of the key, and store a plan without the lock.
-CREATE FUNCTION refuse_ignored_lock() RETURNS trigger
-LANGUAGE plpgsql
-AS $$
-BEGIN
-	IF jsonb_path_exists(NEW.document, '$.dag.operator_details.*.lock ? (@.type() == "string")') THEN
-		RAISE EXCEPTION 'this document needs a newer scheduler' USING ERRCODE = 'ZC003';
-	END IF;
-	RETURN NEW;
-END
-$$;
-
-CREATE TRIGGER lock_ignored BEFORE INSERT ON "dag_versions" FOR EACH ROW
-	WHEN (coalesce(NEW.plan_format, 0) < 4) EXECUTE FUNCTION refuse_ignored_lock();

@@ -237,7 +237,7 @@ BEGIN
 END
 $$;
 
-CREATE TRIGGER schedule_changed AFTER UPDATE OF spec, target, after_enabled ON "schedules" FOR EACH ROW
+CREATE TRIGGER schedule_changed AFTER UPDATE OF spec, target, is_enabled ON "schedules" FOR EACH ROW
 	WHEN (OLD.after_enabled IS NOT NULL AND (
 		NEW.spec <> OLD.spec OR NEW.after_enabled IS DISTINCT FROM OLD.after_enabled
 		OR (NEW.spec ->> 'after' = 'previous' AND NEW.target <> OLD.target)
@@ -247,20 +247,28 @@ CREATE TRIGGER schedule_changed AFTER UPDATE OF spec, target, after_enabled ON "
 CREATE TRIGGER schedule_removed AFTER DELETE ON "schedules" FOR EACH ROW
 	WHEN (OLD.after_enabled IS NOT NULL) EXECUTE FUNCTION forget_schedule_waits();
 
--- A beat of release 0.4.0 would end a schedule with both due times and sources, and discard its events. This undoes its
--- transaction, which leaves the schedule to a newer beat.
-CREATE FUNCTION refuse_older_beat() RETURNS trigger
+-- Schedulers of 0.6.0 keep the switch of a schedule with `after` in after_enabled, and write false to is_enabled. These two
+-- triggers keep the columns equal, and fire in the order of their names. Drop them together with after_enabled.
+CREATE FUNCTION adopt_after_enabled() RETURNS trigger
 LANGUAGE plpgsql
 AS $$
 BEGIN
-	IF current_setting('celeriac.ends_follower', true) IS DISTINCT FROM 'on' THEN
-		RAISE check_violation USING MESSAGE = 'a schedule with both due times and sources needs a newer scheduler';
-	END IF;
+	NEW.is_enabled := NEW.after_enabled;
 	RETURN NEW;
 END
 $$;
 
-CREATE TRIGGER follower_ended BEFORE UPDATE OF next_due_at ON "schedules" FOR EACH ROW
-	WHEN (NEW.next_due_at IS NULL AND NEW.version = OLD.version
-		AND jsonb_typeof(NEW.spec -> 'after') = 'array' AND NEW.spec ?| ARRAY['cron', 'every', 'solar'])
-	EXECUTE FUNCTION refuse_older_beat();
+CREATE TRIGGER after_enabled_adopted BEFORE INSERT OR UPDATE OF after_enabled ON "schedules" FOR EACH ROW
+	WHEN (NEW.after_enabled IS NOT NULL) EXECUTE FUNCTION adopt_after_enabled();
+
+CREATE FUNCTION mirror_is_enabled() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	NEW.after_enabled := CASE WHEN NEW.spec ? 'after' THEN NEW.is_enabled END;
+	RETURN NEW;
+END
+$$;
+
+CREATE TRIGGER is_enabled_mirrored BEFORE INSERT OR UPDATE OF spec, is_enabled ON "schedules" FOR EACH ROW
+	EXECUTE FUNCTION mirror_is_enabled();

@@ -121,8 +121,8 @@ test('the tables go where the search path points', async () => {
 test('the previous schema is migrated with its rows', async () => {
   const { url, sql } = await setup(false)
   // The schema before the newest migration, as an older version left it.
-  for (const migration of (await readMigrations()).slice(0, -1)) await sql(migration.sql)
   await sql('create table schema_migrations (name text primary key, applied_at timestamptz(3) not null)')
+  for (const migration of (await readMigrations()).slice(0, -1)) await sql(migration.sql)
   for (const name of names.slice(0, -1)) await sql('insert into schema_migrations values ($1, now())', [name])
   await sql("insert into partitions values (3, 41, 'old', now())")
   expect(await migrate({ url })).toEqual(names.slice(-1))
@@ -151,25 +151,9 @@ test('the owner of a database migrates and uses it without superuser rights', as
   }
 })
 
-test('while a team is private, older releases find a breaking migration, and this one does not', async () => {
+test('the markers that 0.6.0 leaves among the migrations keep nobody from starting', async () => {
   const { url, sql } = await setup(true)
-  const store = createPgStore({ url })
-  await store.start()
-  const countUnknown = async () =>
-    (await sql("select name from schema_migrations where kind = 'breaking'")).filter(
-      ({ name }) => !names.includes(name),
-    ).length
-  try {
-    for (const team of ['risk', 'legal']) {
-      await store.createTeam(team)
-      await store.setTeamPrivate(team, true)
-    }
-    await store.setTeamPrivate('risk', false)
-    expect(await countUnknown()).toBe(1)
-    expect(await migrationStatus({ url })).toMatchObject({ state: 'current' })
-    await store.deleteTeam('legal')
-    expect(await countUnknown()).toBe(0)
-  } finally {
-    await store.stop()
-  }
+  for (const name of ['number_of_partitions_changed', 'a_team_is_private'])
+    await sql("insert into schema_migrations values ($1, now(), 'breaking')", [name])
+  expect(await migrationStatus({ url })).toMatchObject({ state: 'current', breaking: [] })
 })

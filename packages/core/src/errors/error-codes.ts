@@ -131,11 +131,6 @@ export const errorCodes = {
     false,
     'The operator cannot be approved, rejected or skipped as it is now.',
   ),
-  CONFLICT_OLDER_SCHEDULERS: code(
-    409,
-    false,
-    'Schedulers of an older release are running; upgrade or stop them first.',
-  ),
   CONFLICT_TASK_ACTIVE: code(409, true, 'The task has not finished yet; try again later.'),
   CONFLICT_TASK_FINISHED: code(409, false, 'The task has already finished.'),
   CONFLICT_TASK_RETRY: code(

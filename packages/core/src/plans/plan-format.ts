@@ -7,8 +7,8 @@ import { placeholdersIn, type Placeholder } from '../values/template.ts'
 export const newestPlanFormat = 4
 
 /**
- * Returns 2 for a plan that a scheduler of release 0.2 would run wrongly, because it ignores what it does not know, 3 if
- * one of 0.3 would, and 4 if one of 0.5 would. The database keeps such a scheduler from writing the runs of these plans.
+ * The database keeps a scheduler from writing the runs of a plan whose format is newer than it knows, because it would
+ * ignore what is new. The names of nameless DAGs depend on the format too, so that of a plan must never change.
  */
 export const planFormatOf = ({ timeoutMs, operators }: DagPlan): 1 | 2 | 3 | 4 => {
   if (operators.some(({ lock, task }) => (lock ?? task?.broker) !== undefined)) return 4

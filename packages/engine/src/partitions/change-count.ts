@@ -38,27 +38,14 @@ export async function hearSchedulers({ broker, topology, clock }: Installation):
 
 /**
  * Changes the number of partitions of a live installation. The change is one transaction, and the queues are made before
- * it, so an interruption leaves empty queues at most. Throws CONFLICT_OLDER_SCHEDULERS.
+ * it, so an interruption leaves empty queues at most.
  */
 export async function changePartitionCount(
   count: number,
-  schedulers: readonly SchedulerBeat[],
   { store, broker, topology }: Omit<Installation, 'clock'>,
 ): Promise<PartitionLayout> {
   const layout = await store.readPartitionLayout()
   if (layout.count === count) return layout
-  const older = schedulers.filter((beat) => beat.partition_count === undefined).map(({ name }) => name)
-  if (older.length > 0)
-    throw new AppError(
-      'CONFLICT_OLDER_SCHEDULERS',
-      `schedulers of an older release are running, which know only ${partitionCount} partitions`,
-      {
-        details: {
-          schedulers: older.toSorted().join(', '),
-          next: 'upgrade or stop them, then run this command again',
-        },
-      },
-    )
   for (let partition = partitionCount; partition < count; partition++)
     await broker.declare(topology.partitionDeclaration(partition))
   return store.setPartitionCount(count)

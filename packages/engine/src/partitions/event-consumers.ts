@@ -197,6 +197,7 @@ export class EventConsumers {
     const beat = {
       name,
       partitions: ownership.owned(),
+      // The command line of 0.6.0 refuses to change the number while a beat lacks it.
       partition_count: ownership.layout.count,
       ...(unplaced.length > 0 && { unplaced }),
     }

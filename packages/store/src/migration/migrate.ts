@@ -18,13 +18,8 @@ export interface MigrationStatus {
   readonly breaking: readonly string[]
 }
 
-/**
- * A change of the number of partitions is noted under this name as a breaking migration, so that releases with a fixed
- * number refuse to start. For this release it is no migration.
- */
-export const partitionCountMarker = 'number_of_partitions_changed'
-/** The same for releases that would show a private team's data to everyone. */
-export const privateTeamMarker = 'a_team_is_private'
+/** Releases up to 0.6.0 note these as breaking migrations, to shut out still older ones. They are no migrations. */
+const markers = ['number_of_partitions_changed', 'a_team_is_private']
 
 /** Any constant will do, as long as nothing else takes an advisory lock with it. ASCII of "celeriac". */
 const lockKey = '7162257311364378979'
@@ -142,7 +137,7 @@ async function appliedRows(run: RunScript): Promise<readonly AppliedRow[]> {
   const kind = (await hasKinds(run)) ? 'kind' : 'null::text as kind'
   return run<AppliedRow>(
     `select name, ${kind} from schema_migrations where name not in ($1, $2) order by name`,
-    [partitionCountMarker, privateTeamMarker],
+    markers,
   )
 }
 

@@ -72,4 +72,5 @@ export const migrationNames: readonly string[] = [
   '0069_plan_revision',
   '0070_breaking_versions',
   '0071_schedule_times',
+  '0072_drop_old_guards',
 ]

@@ -1,8 +1,5 @@
-import { initialLayout, partitionCount, type PartitionLayout } from '@celeriac/core'
-import { sql } from 'drizzle-orm'
+import { initialLayout, type PartitionLayout } from '@celeriac/core'
 import type { Operation, Statement } from '../database.ts'
-import { partitionCountMarker } from '../migration/migrate.ts'
-import { partitions } from '../schema/index.ts'
 
 const readLayout: Statement = {
   name: 'read_partition_layout',
@@ -17,14 +14,13 @@ const countRuns: Statement = {
     where state in ('queued', 'running', 'cancelling') group by partition`,
 }
 
-/** An owner of a release with a fixed count loses its epoch here, and the check `partitions_aware` refuses it a new one. */
-const shutOutUnaware = `
-  insert into partitions as p (id, epoch, aware_epoch, requires_aware, owner, claimed_at)
-  select id, 1, 1, true, '', now() from generate_series(0, $1::int - 1) as id
-  on conflict (id) do update set
-    epoch = p.epoch + (p.aware_epoch <> p.epoch)::int,
-    aware_epoch = p.epoch + (p.aware_epoch <> p.epoch)::int,
-    requires_aware = true`
+const claim: Statement = {
+  name: 'claim_partition',
+  text: `
+    insert into partitions as p (id, epoch, owner, claimed_at) values ($1, 1, $2, now())
+    on conflict (id) do update set epoch = p.epoch + 1, owner = excluded.owner, claimed_at = now()
+    returning epoch`,
+}
 
 export const readPartitionLayout: Operation<'readPartitionLayout'> = async (database) => {
   const [layout = initialLayout] = await database.call<PartitionLayout>(readLayout, [1])
@@ -40,11 +36,6 @@ export const setPartitionCount: Operation<'setPartitionCount'> = (database, coun
     const [before = initialLayout] = await run<PartitionLayout>(readLayout.text, [1])
     if (before.count === count) return before
     const counts = [...new Set([...before.counts, count])]
-    await run(shutOutUnaware, [partitionCount])
-    await run(
-      `insert into schema_migrations (name, applied_at, kind) values ($1, now(), 'breaking') on conflict do nothing`,
-      [partitionCountMarker],
-    )
     await run(
       `insert into partition_layout (id, count, counts) values (1, $1, $2::smallint[])
        on conflict (id) do update set count = excluded.count, counts = excluded.counts`,
@@ -62,18 +53,8 @@ export const countRunsByPartition: Operation<'countRunsByPartition'> = (database
  * Raises the partition's epoch. The update waits for every batch that holds the row FOR SHARE (see commit-batch.ts);
  * once it has returned, no batch of an earlier epoch can commit any more.
  */
-export const claimPartition: Operation<'claimPartition'> = async (database, claim) => {
-  const next = sql`${partitions.epoch} + 1`
-  const [claimed] = await database.query((db) =>
-    db
-      .insert(partitions)
-      .values({ id: claim.partition, epoch: 1, awareEpoch: 1, owner: claim.owner, claimedAt: sql`now()` })
-      .onConflictDoUpdate({
-        target: partitions.id,
-        set: { epoch: next, awareEpoch: next, owner: claim.owner, claimedAt: sql`now()` },
-      })
-      .returning({ epoch: partitions.epoch }),
-  )
+export const claimPartition: Operation<'claimPartition'> = async (database, { partition, owner }) => {
+  const [claimed] = await database.call<{ epoch: number }>(claim, [partition, owner])
   if (claimed === undefined) throw new Error('an upsert returned nothing')
   return claimed
 }

@@ -17,7 +17,7 @@ const dagUses = sql`
 
 const scheduleUses = sql`
   select name, target ->> 'queue' as queue from schedules
-  where target ->> 'kind' = 'task' and coalesce(after_enabled, is_enabled)`
+  where target ->> 'kind' = 'task' and is_enabled`
 
 /**
  * Calls that nobody consumes soon drop out of the latest ones. They are found by jumping through `task_calls_due` from one

@@ -11,15 +11,11 @@ export const partitions = pgTable(
     epoch: integer('epoch').notNull(),
     owner: text('owner').notNull(),
     claimedAt: instant('claimed_at').notNull(),
-    /** The last epoch that was claimed by a release which knows that the number of partitions can change. */
+    /** Only processes of 0.6.0 use these two. */
     awareEpoch: integer('aware_epoch').notNull().default(0),
-    /** Once the number has changed, other releases would look for runs in the wrong partitions. */
     requiresAware: boolean('requires_aware').notNull().default(false),
   },
-  (table) => [
-    check('partitions_epoch', sql`${table.id} >= 0 and ${table.epoch} >= 1`),
-    check('partitions_aware', sql`not ${table.requiresAware} or ${table.awareEpoch} = ${table.epoch}`),
-  ],
+  (table) => [check('partitions_epoch', sql`${table.id} >= 0 and ${table.epoch} >= 1`)],
 )
 
 /** Its one row appears when the number of partitions is first changed. */

@@ -48,7 +48,7 @@ export const schedules = pgTable(
     overlap: text('overlap').$type<OverlapPolicy>().notNull(),
     overlapLimitMs: bigint('overlap_limit_ms', { mode: 'number' }).notNull(),
     isEnabled: boolean('is_enabled').notNull(),
-    /** Stands in for `is_enabled` if the spec has `after`. That is then false, so older schedulers leave the entry alone. */
+    /** Only for schedulers of 0.6.0: triggers keep it equal to `is_enabled` if the spec has `after`. */
     afterEnabled: boolean('after_enabled'),
     /** The DAG whose document brings the entry along. */
     ownerDagId: uuid('owner_dag_id').references(() => dags.id),
@@ -67,21 +67,17 @@ export const schedules = pgTable(
     unique('schedules_name_key').on(table.name),
     unique('schedules_owner_dag_key').on(table.ownerDagId),
     index('schedules_of_dag').on(sql`lower(${table.target} ->> 'dag')`),
-    // Only older schedulers read it.
     index('schedules_due')
       .on(table.nextDueAt)
       .where(sql`${table.isEnabled}`),
+    // Only schedulers of 0.6.0 read it.
     index('schedules_next_due')
       .on(table.nextDueAt)
       .where(sql`coalesce(${table.afterEnabled}, ${table.isEnabled})`),
     index('schedules_listening')
       .using('gin', sql`(${table.spec} -> 'after') jsonb_path_ops`)
       .with({ fastupdate: false })
-      .where(sql`${table.afterEnabled} is not null`),
-    check(
-      'schedules_after_needs_newer_scheduler',
-      sql`case when ${table.spec} -> 'after' is null then ${table.afterEnabled} is null else ${table.afterEnabled} is not null and not ${table.isEnabled} end`,
-    ),
+      .where(sql`${table.spec} -> 'after' is not null`),
     check('schedules_name_length', sql`length(${table.name}) between 1 and 200`),
     check('schedules_catch_up', sql`${table.catchUp} in ${literals(catchUpKinds)}`),
     check('schedules_overlap', sql`${table.overlap} in ${literals(overlapPolicies)}`),

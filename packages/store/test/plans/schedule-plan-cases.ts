@@ -49,7 +49,7 @@ export async function fillSchedules(sql: RunSql): Promise<void> {
   await sql(`
     update schedules set spec = jsonb_build_object('after', jsonb_build_array(
       jsonb_build_object('dataset', substr(name, 10)::int), jsonb_build_object('dataset', 1)
-    )), is_enabled = false, after_enabled = true, next_due_at = null
+    )), is_enabled = true, next_due_at = null
     where name like 'schedule-3___'`)
   await sql(`
     insert into schedule_events (id, schedule_id, source, facts, is_seen, created_at)
@@ -140,7 +140,7 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
   ],
   deleteSchedule: [{ what: 'one with firings', run: (store) => store.deleteSchedule('schedule-4999') }],
   listDueSchedules: [
-    { what: 'twenty', run: (store) => store.listDueSchedules({ limit }), index: 'schedules_next_due' },
+    { what: 'twenty', run: (store) => store.listDueSchedules({ limit }), index: 'schedules_due' },
   ],
   fireSchedule: [
     { what: 'of an entry that is fired at once', run: (store) => fire(store, 'schedule-4999') },

@@ -71,13 +71,10 @@ export function exercisePrevious(use: () => StoreUnderTest): void {
     await store.deleteSchedule(schedule.name)
   })
 
-  test('only a beat that can hold firings ends a schedule with due times and sources', async () => {
-    const { store, sql } = use()
+  test('a beat ends a schedule with due times and sources', async () => {
+    const { store } = use()
     const schedule = await store.createSchedule(
       aSchedule({ spec: { every: '1h', after: [{ dag: 'source' }] } }),
-    )
-    await expect(sql(`update schedules set next_due_at = null where id = '${schedule.id}'`)).rejects.toThrow(
-      /newer scheduler/,
     )
     await store.fireSchedule(aFireRequest(schedule, { due: [], nextDueAt: null }))
     expect(await store.deleteSchedule(schedule.name)).toMatchObject({ nextDueAt: null })
@@ -139,13 +136,23 @@ export function exercisePrevious(use: () => StoreUnderTest): void {
       expect(await tryStart(second)).toBe('fired')
     })
 
-    test('an older scheduler, which knows only is_enabled, neither finds nor changes such a schedule', async () => {
+    test('0.6.0, which keeps the switch of such a schedule in after_enabled, agrees whether it is enabled', async () => {
       const { store, sql } = use()
       const { made } = await aChain()
-      expect(await sql(`select 1 from schedules where id = '${made.id}' and is_enabled`)).toEqual([])
-      for (const change of ['is_enabled = true', `spec = '{"every": "1h"}'`])
-        await expect(sql(`update schedules set ${change} where id = '${made.id}'`)).rejects.toThrow()
-      expect(await store.findSchedule(made.name)).toEqual({ ...made, isEnabled: true })
+      const change = (set: string) => sql(`update schedules set ${set} where id = '${made.id}'`)
+      const readBoth = async () => [
+        (await store.findSchedule(made.name))?.isEnabled,
+        (await sql(`select after_enabled from schedules where id = '${made.id}'`))[0]?.['after_enabled'],
+      ]
+      expect(await readBoth()).toEqual([true, true])
+      for (const isEnabled of [true, false, true]) {
+        await change(`is_enabled = false, after_enabled = ${isEnabled}`)
+        expect(await readBoth()).toEqual([isEnabled, isEnabled])
+      }
+      await change('is_enabled = false')
+      expect(await readBoth()).toEqual([false, false])
+      await change(`spec = '{"every": "1h"}', is_enabled = true`)
+      expect(await readBoth()).toEqual([true, null])
     })
   })
 }

@@ -60,7 +60,7 @@ export const subject: GrowthSubject = {
 
     return async (size) => {
       const startedAt = performance.now()
-      await changePartitionCount(size, [], { store, broker: command, topology })
+      await changePartitionCount(size, { store, broker: command, topology })
       const changedAt = performance.now()
       while (engines.length < size / partitionsPerEngine) await addEngine(`engine-${engines.length}`)
       await until(

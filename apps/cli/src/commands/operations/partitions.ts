@@ -60,7 +60,7 @@ async function carryOut(count: number | null, flags: Flags): Promise<Report> {
     const schedulers = await hearSchedulers(installation)
     const layout = await (count === null
       ? store.readPartitionLayout()
-      : changePartitionCount(count, schedulers, installation))
+      : changePartitionCount(count, installation))
     const standings = await partitionStandings(layout, schedulers, installation)
     return {
       count: layout.count,

@@ -1,9 +1,6 @@
 import type { CatchUp } from '@celeriac/core'
 import { epochMsText } from '../../schema/columns.ts'
 
-/** Whether the entry `s` is enabled. */
-export const isEnabledText = 'coalesce(s.after_enabled, s.is_enabled)'
-
 /** Columns of a `ScheduleRecord` in a hand-written statement; the table must be called `s`. */
 export const scheduleColumns = `
   s.id, s.name, s.target, s.spec,
@@ -11,7 +8,7 @@ export const scheduleColumns = `
     when 'all' then json_build_object('kind', s.catch_up, 'limit', s.catch_up_limit)
     else json_build_object('kind', s.catch_up)
   end as "catchUp",
-  s.overlap, s.overlap_limit_ms::float8 as "overlapLimitMs", ${isEnabledText} as "isEnabled",
+  s.overlap, s.overlap_limit_ms::float8 as "overlapLimitMs", s.is_enabled as "isEnabled",
   s.owner_dag_id as "ownerDagId", s.version,
   ${epochMsText('s.anchor_at')} as "anchorAt", ${epochMsText('s.end_at')} as "endAt",
   ${epochMsText('s.next_due_at')} as "nextDueAt", ${epochMsText('s.last_due_at')} as "lastDueAt",

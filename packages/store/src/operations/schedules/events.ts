@@ -24,7 +24,7 @@ const news: Statement = {
     ) as events
     from (
       select s.* from (select distinct schedule_id from schedule_events where not is_seen) unseen
-      cross join lateral (select * from schedules where id = unseen.schedule_id and after_enabled offset 0) s
+      cross join lateral (select * from schedules where id = unseen.schedule_id and is_enabled and spec ? 'after' offset 0) s
       order by random() limit $1
     ) s`,
 }
@@ -37,7 +37,7 @@ const deleteOld: Statement = {
       delete from schedule_events where id = any(array(
         select e.id from schedule_events e
         where (e.is_seen and (e.source like 'dag:%' or e.source = 'coverage') and e.created_at < now() - $1::float8 * interval '1 ms')
-          or (select s.after_enabled from schedules s where s.id = e.schedule_id) is not true
+          or (select s.is_enabled and s.spec ? 'after' from schedules s where s.id = e.schedule_id) is not true
         limit $2 for update skip locked
       )) returning 1
     )
@@ -49,7 +49,7 @@ const listening: Statement = {
   name: 'list_event_schedules',
   text: `
     select ${scheduleColumns} from schedules s
-    where s.after_enabled is not null and s.spec -> 'after' @> '[]' order by s.name`,
+    where s.spec -> 'after' @> '[]' order by s.name`,
 }
 
 const written: Statement = {

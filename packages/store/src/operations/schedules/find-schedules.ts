@@ -1,7 +1,7 @@
 import type { Instant, ScheduleRecord } from '@celeriac/core'
 import type { Operation, Statement } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
-import { isEnabledText, scheduleColumns } from './columns.ts'
+import { scheduleColumns } from './columns.ts'
 
 const clock: Statement = {
   name: 'read_clock',
@@ -36,7 +36,7 @@ const nextDue: Statement = {
   text: `
     select round(date_part('epoch', now()) * 1000) as now, (
       select round(date_part('epoch', s.next_due_at) * 1000) from schedules s
-      where ${isEnabledText} and s.next_due_at > now()
+      where s.is_enabled and s.next_due_at > now()
       order by s.next_due_at limit 1
     ) as next_due_at`,
 }
@@ -45,7 +45,7 @@ const due: Statement = {
   name: 'list_due_schedules',
   text: `
     select ${scheduleColumns} from schedules s
-    where ${isEnabledText} and s.next_due_at <= to_timestamp($1::float8 / 1000)
+    where s.is_enabled and s.next_due_at <= to_timestamp($1::float8 / 1000)
     order by s.next_due_at limit $2`,
 }
 
@@ -77,7 +77,7 @@ export const listDagSchedules: Operation<'listDagSchedules'> = (database, { dagI
   return database.call(ofDag, [dagId, name])
 }
 
-/** Entries that are due, the earliest first, and when the first of the others is. Index: `schedules_next_due`. */
+/** Entries that are due, the earliest first, and when the first of the others is. Index: `schedules_due`. */
 export const listDueSchedules: Operation<'listDueSchedules'> = async (database, { limit }) => {
   const [row] = await database.call<{ now: Instant; next_due_at: Instant | null }>(nextDue)
   if (row === undefined) throw new Error('the database told no time')

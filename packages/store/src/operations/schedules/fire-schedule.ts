@@ -17,7 +17,6 @@ import { rowsOf } from '../../sql-rows.ts'
 import { isUuid } from '../../uuid.ts'
 import { openRunLimitReached } from '../open-run-limits.ts'
 import { settleActiveFirings } from './active-firings.ts'
-import { isEnabledText } from './columns.ts'
 import { takeNews } from './events.ts'
 import { reviewHeldFirings } from './held-firings.ts'
 import { fateOfStart, insertFiring, reachedByStart, writeStart, type FiringFate } from './start-firing.ts'
@@ -46,9 +45,6 @@ export const fireSchedule: Operation<'fireSchedule'> = async (database, request)
     await startDeadlines(db, request.schedule, request.deadlines ?? [])
     const fire = request.cause === 'manual' ? fireNow : isToBeHeld(request) ? hold : fireInOrder
     firings.push(...(await fire(db, request)))
-    // The trigger follower_ended keeps older releases from ending such an entry.
-    if (request.nextDueAt === null && waitsForCoverage(request.schedule))
-      await rowsOf(db, sql`select set_config('celeriac.ends_follower', 'on', true)`)
     if (request.cause !== 'manual') await moveOn(db, request)
     return { kind: 'fired', firings }
   })
@@ -62,7 +58,7 @@ async function lockEntry(db: Queryable, { schedule, cause }: FireRequest): Promi
       ? sql`select 1 from schedules where id = ${schedule.id}::uuid for update`
       : sql`
           select 1 from schedules s
-          where id = ${schedule.id}::uuid and ${sql.raw(isEnabledText)} and version = ${schedule.version}
+          where id = ${schedule.id}::uuid and s.is_enabled and version = ${schedule.version}
             and next_due_at is not distinct from to_timestamp(${schedule.nextDueAt}::float8 / 1000)::timestamptz(3)
           for update skip locked`,
   )

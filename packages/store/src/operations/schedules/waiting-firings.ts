@@ -4,7 +4,7 @@ import type { Operation, Queryable, Statement } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { isUuid } from '../../uuid.ts'
 import { hasEnded, settleActiveFirings } from './active-firings.ts'
-import { firingColumns, isEnabledText, scheduleColumns } from './columns.ts'
+import { firingColumns, scheduleColumns } from './columns.ts'
 import { fateOfStart, reachedByStart, settleFiring, writeStart, type FiringFate } from './start-firing.ts'
 import { blockUntilSuccess, hasBlocker } from './waits.ts'
 
@@ -29,7 +29,7 @@ const oldestWaiting: Statement = {
       select distinct on (schedule_id) id, schedule_id from schedule_firings
       where state = 'waiting' and not is_held order by schedule_id, due_at, id
     ) w
-    cross join lateral (select * from schedules s where id = w.schedule_id and ${isEnabledText} offset 0) s
+    cross join lateral (select * from schedules s where id = w.schedule_id and s.is_enabled offset 0) s
     where (select 1 from schedule_blockers b where b.schedule_id = s.id) is null
     limit $1`,
 }
@@ -48,7 +48,7 @@ export const startWaitingFiring: Operation<'startWaitingFiring'> = async (databa
       db,
       sql`
         select ${sql.raw(scheduleColumns)} from schedules s
-        where s.id = ${scheduleId}::uuid and ${sql.raw(isEnabledText)} for update skip locked`,
+        where s.id = ${scheduleId}::uuid and s.is_enabled for update skip locked`,
     )
     if (schedule === undefined) return { kind: 'taken' }
 

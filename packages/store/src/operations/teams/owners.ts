@@ -16,7 +16,6 @@ import type { Operation, Queryable } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { storableJson } from '../../storable-json.ts'
 import { dagIdOf } from '../find-dag-version.ts'
-import { updatePrivacyMarker } from './privacy.ts'
 
 const tables = {
   dag: 'dags',
@@ -132,5 +131,4 @@ export const deleteTeam: Operation<'deleteTeam'> = (database, team) =>
         )
     }
     await db.execute(sql`delete from teams where name = ${team}`)
-    await updatePrivacyMarker(db)
   })

@@ -1,7 +1,6 @@
 import type { HiddenTeams, Ownership } from '@celeriac/core'
 import { sql, type SQL, type SQLWrapper } from 'drizzle-orm'
-import type { Operation, Queryable } from '../../database.ts'
-import { privateTeamMarker } from '../../migration/migrate.ts'
+import type { Operation } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 
 /** The condition of a list for the team of each row. A row whose team is not known counts as hidden. */
@@ -21,16 +20,6 @@ export const readPrivacy: Operation<'readPrivacy'> = (database) =>
   })
 
 export const setTeamPrivate: Operation<'setTeamPrivate'> = (database, name, isPrivate) =>
-  database.transaction(async (db) => {
+  database.query(async (db) => {
     await db.execute(sql`update teams set is_private = ${isPrivate} where name = ${name}`)
-    await updatePrivacyMarker(db)
   })
-
-/** The upsert locks the marker, so the second of two concurrent changes sees the first. */
-export async function updatePrivacyMarker(db: Queryable): Promise<void> {
-  await db.execute(sql`
-    insert into schema_migrations (name, applied_at, kind) values (${privateTeamMarker}, now(), 'breaking')
-    on conflict (name) do update set kind = excluded.kind`)
-  await db.execute(sql`
-    delete from schema_migrations where name = ${privateTeamMarker} and not exists (select from teams where is_private)`)
-}
