@@ -92,8 +92,12 @@ dag:
     log: { algo_name: ${algorithm}, params: { model: ${name} } }
 `)
   await now.json('PUT', `${path}/log`, '{"key":"order"}')
-  await now.json('POST', `${path}/predict`, '{"rows":[{"order":7,"city":"Oslo","size":1}]}')
-  await now.json('POST', `${path}/labels`, '{"labels":[{"key":7,"label":1}]}')
+  // The gateway logs from the moment at which it has heard of the setting.
+  await until(async () => {
+    await now.json('POST', `${path}/predict`, '{"rows":[{"order":7,"city":"Oslo","size":1}]}')
+    const receipt = await now.json('POST', `${path}/labels`, '{"labels":[{"key":7,"label":1}]}')
+    expect(receipt.unknown).not.toBe(1)
+  })
   await now.waitFor((await submit('monitor_model')).id, ['succeeded'])
   expect(await now.json('GET', `${path}/days`)).toMatchObject({ days: [{ predictions: 1, labels: 1 }] })
 

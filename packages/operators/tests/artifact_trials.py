@@ -21,7 +21,7 @@ def run_with(sources, *arguments):
 
 def read_answers(root, name):
     found = json.loads((root / f"{name}.json").read_text())
-    assert found["errors"] == {}
+    assert not found["errors"], found["errors"]
     assert all(found["answers"].values())
     return found["answers"]
 
@@ -44,6 +44,6 @@ def agree(found, expected):
 
 def list_differences(answers, expected):
     """A model that is deployed again must answer as its first deployment did."""
-    assert answers.keys() >= expected.keys()
+    assert answers.keys() >= expected.keys(), expected.keys() - answers.keys()
     pairs = [(case, rows, expected[case.replace(" deployed again", " served")]) for case, rows in answers.items()]
     return [(case, rows[0], wanted[0]) for case, rows, wanted in pairs if not agree(rows, wanted)]
