@@ -7,8 +7,6 @@ import { scheduleColumns } from './operations/schedules/columns.ts'
 import * as verdicts from './operations/verdicts.ts'
 import { epochMsText } from './schema/columns.ts'
 
-const isEnabled = 'coalesce(s.after_enabled, s.is_enabled)'
-
 // Index: `schedule_firings_list`. A healthy schedule costs one look-up.
 const failingSchedules: Statement = {
   name: 'list_failing_schedules',
@@ -27,7 +25,7 @@ const failingSchedules: Statement = {
         order by due_at desc, id desc limit $1
       ) f where is_in_streak
     ) streak
-    where ${isEnabled} and latest.state = 'failed'
+    where s.is_enabled and latest.state = 'failed'
     order by latest.created_at desc`,
 }
 
@@ -38,7 +36,7 @@ const heldSchedules: Statement = {
       (select count(*)::int from schedule_firings where schedule_id = s.id and state = 'waiting') as "waitingFirings"
     from schedule_blockers b join schedules s on s.id = b.schedule_id
     left join lateral (select id, state from runs where id = b.run_id offset 0) r on true
-    where ${isEnabled} and (r.state is null or r.state in ('failed', 'cancelled'))
+    where s.is_enabled and (r.state is null or r.state in ('failed', 'cancelled'))
     order by b.due_at`,
 }
 

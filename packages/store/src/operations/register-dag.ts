@@ -151,7 +151,7 @@ async function findDraft(db: Queryable, dag: NewDag): Promise<RegisteredDag | nu
   return known && { version: known.version, isNew: false }
 }
 
-/** With a hash of its own, an unnumbered draft is never found by a publication, even by that of an older scheduler. */
+/** With a hash of its own, an unnumbered draft is never found by a publication. */
 const withDraftHash = (dag: NewDag): NewDag => ({ ...dag, contentHash: `draft-${dag.contentHash}` })
 
 async function insertDraft(db: Queryable, dagId: string, dag: NewDag): Promise<DagVersionRecord> {
@@ -217,17 +217,11 @@ async function isRepetition(db: Queryable, { idempotencyKey = null }: NewDag): P
   return rows.length > 0
 }
 
-/** In two statements: by the time a trigger tells this from a new version of an earlier release (0011). */
 async function pointTo(db: Queryable, { dagId, version }: DagVersionRecord, dag: NewDag): Promise<void> {
-  const ofDag = eq(dags.id, dagId)
   await db
     .update(dags)
-    .set({ latestVersion: version, maxActiveRuns: dag.maxActiveRuns ?? null })
-    .where(ofDag)
-  await db
-    .update(dags)
-    .set({ latestAt: sql`now()` })
-    .where(ofDag)
+    .set({ latestVersion: version, latestAt: sql`now()`, maxActiveRuns: dag.maxActiveRuns ?? null })
+    .where(eq(dags.id, dagId))
 }
 
 /** Two people who edit one document must not take away each other's work unseen. */
