@@ -13,7 +13,11 @@ async function withStandalone(site: Site, use: (directory: string) => Promise<un
   const env = { CELERIAC_DATA_DIR: directory, CELERIAC_LOG_LEVEL: 'warn', CELERIAC_API_TOKEN: token }
   const service = await site.start(['standalone', '--concurrency', '2'], env)
   site.api = new ApiClient(service.url, token)
-  return use(directory).finally(() => service.stop())
+  try {
+    return await use(directory)
+  } finally {
+    await service.stop()
+  }
 }
 
 async function listOpenToOthers(directory: string): Promise<string[]> {

@@ -60,7 +60,7 @@ async function leaveData(site: Site, hasEmbedded: boolean): Promise<object> {
 async function listFilledTables(site: Site): Promise<string[]> {
   const filled = []
   for (const { name } of await site.sql('select relname as name from pg_stat_user_tables order by 1'))
-    if ((await site.sql(`select from ${name} limit 1`)).length > 0) filled.push(name)
+    if ((await site.sql(`select from ${String(name)} limit 1`)).length > 0) filled.push(name)
   return filled
 }
 

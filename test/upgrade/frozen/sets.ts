@@ -32,7 +32,9 @@ export function describeWriters(folder: string): Pick<Contents, 'libraries' | 'f
   const locks = ['', '-boosting', '-onnx'].map((name) =>
     join(folder, `packages/operators/requirements${name}.lock`),
   )
-  const pins = locks.filter(existsSync).flatMap((lock) => readFileSync(lock, 'utf8').match(/^[\w.-]+==\S+/gm))
+  const pins: string[] = locks
+    .filter(existsSync)
+    .flatMap((lock) => readFileSync(lock, 'utf8').match(/^[\w.-]+==\S+/gm) ?? [])
   const pattern = String.raw`("format":|\bformat:|newestPlanFormat =) [0-9]+`
   const sources = ['packages/operators/src', 'packages/core/src', 'apps/cli/src']
   const found = run('grep', ['-roE', '--include=*.py', '--include=*.ts', pattern, ...sources], folder)
