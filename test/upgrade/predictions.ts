@@ -99,7 +99,8 @@ dag:
     expect(receipt.unknown).not.toBe(1)
   })
   await now.waitFor((await submit('monitor_model')).id, ['succeeded'])
-  expect(await now.json('GET', `${path}/days`)).toMatchObject({ days: [{ predictions: 1, labels: 1 }] })
+  // The prediction may have been sent more than once, and the label matches only the last.
+  expect(await now.json('GET', `${path}/days`)).toMatchObject({ days: [{ labels: 1 }] })
 
   await now.json('PUT', '/api/v1/teams/vault', '{"private":true}')
   await now.json('POST', '/api/v1/teams/vault/moves', JSON.stringify({ objects: [{ kind: 'model', name }] }))

@@ -29,8 +29,8 @@ async function withWorker(site: Site, store: string, side: string, use) {
   const idleQueue = `${queue}-idle`
   const env = { APP_OPTIONS: JSON.stringify(options), CELERIAC_QUEUE_PREFIX: prefix, SIDE: side }
   const queues = side === 'old' ? queue : `${queue},${idleQueue}`
-  const args = ['worker', '--import', file, '-c', '2', '-Q', queues]
-  const worker = await site.start(args, { ...env, CELERIAC_BROKER_URL: options.broker })
+  const args = ['worker', '--import', file, '--broker-url', options.broker, '-c', '2', '-Q', queues]
+  const worker = await site.start(args, env)
   const app = tasks.createApp(options)
   return use({ ...tasks, app, worker, queue, idleQueue }).finally(() =>
     Promise.all([worker.stop(), app.stop()]),
