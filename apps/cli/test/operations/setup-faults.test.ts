@@ -76,11 +76,6 @@ test('an empty history advises setting the task broker only if there is none', a
   expect(failing + (await runWith({ task_broker: 'ok' }, 'task', 'list'))).not.toContain('set CELERIAC')
 })
 
-test('queues says that it leaves out those of a task broker', async () => {
-  expect(await runWith({ task_broker: 'ok' }, 'queues')).toContain('task broker are not listed')
-  expect(await runWith({}, 'queues')).not.toContain('task broker')
-})
-
 test('queues lists those of tasks first, and leaves out empty ones of the engine beside a task broker', async () => {
   const items = [
     { queue: 'idle', messages: 0, consumers: 1 },

@@ -78,7 +78,11 @@ test.each([
   [read({ resources: { memroy: '1GiB' } }), {}, 'did you mean memory?'],
   [read({ resources: { memory: 'much' } }), {}, 'memory must'],
   [task({ args: ['${{ parameters.dya }}'] }), { parameters: { day: 1 } }, 'did you mean parameters.day?'],
-  [task({ args: ['${{ paramters.day }}'] }), { parameters: { day: 1 } }, 'did you mean ${{ parameters.day }}?'],
+  [
+    task({ args: ['${{ paramters.day }}'] }),
+    { parameters: { day: 1 } },
+    'did you mean ${{ parameters.day }}?',
+  ],
   [task({ args: ['${{ due_date }}'] }), {}, 'did you mean ${{ run.due_date }}?'],
   [task({ args: ['${{ operators.absent.auc }}'] }), {}, 'absent'],
   [task({ args: ['${{ item }}'] }), {}, 'for_each'],
