@@ -23,9 +23,7 @@ const early = "(plan - 'revision' - 'parameters' - 'scheduleValues')"
 const withoutFrames = `${early} #- '{operators,0,params,frames}'`
 
 async function listChanged(name: string) {
-  await expect
-    .poll(() => site.attentionStore.listUnreviewedVersions(1), patience)
-    .toEqual([])
+  await expect.poll(() => site.attentionStore.listUnreviewedVersions(1), patience).toEqual([])
   const { items } = await site.call('GET', 'attention')
   return items.filter(({ kind, subject }) => kind === 'changed_source' && subject === name)
 }
@@ -40,8 +38,8 @@ test('a source whose stored plan is still the same gets no new version, and is n
 })
 
 test('a plan that only lacks what has no effect on it is not listed', async () => {
-  await publish(documentOf('harmless', query('SELECT 1')))
-  await makeOld('harmless', early)
+  await publish(documentOf('harmless', { ...python, params: { ...python.params, outputs: [] } }))
+  await makeOld('harmless', withoutFrames)
   await site.restart()
   expect(await listChanged('harmless')).toEqual([])
 })
@@ -91,7 +89,9 @@ test('a plan that holds a reference as text runs by hand, but not on its schedul
   await publish(source)
   await makeOld('dated', `${early} #- '{operators,0,templates}'`)
   await site.restart()
-  expect(await listChanged('dated')).toMatchObject([{ message: 'only would have ${{ … }} filled in' }])
+  expect(await listChanged('dated')).toMatchObject([
+    { message: expect.stringMatching(/^no schedule or backfill can start.*filled in$/) },
+  ])
   const { id } = await site.call('POST', 'dags/dated/runs', {})
   await site.waitFor(id, 'succeeded')
   expect(site.attempts(id, 'only')[0]?.params['query']).toBe(text)
@@ -99,6 +99,9 @@ test('a plan that holds a reference as text runs by hand, but not on its schedul
   const trigger = () => site.call('POST', 'schedules/dated/trigger', {}).then(JSON.stringify, String)
   const backfill = () => site.call('POST', 'dags/dated/backfill', { from: '2025-01-01', to: '2026-01-02' })
   expect(await trigger()).toContain('publish the DAG again')
+  await expect(site.call('POST', 'dags/dated/runs', { due_at: '2025-01-01' })).rejects.toThrow(
+    'publish the DAG again',
+  )
   await expect(backfill()).rejects.toThrow('publish the DAG again')
   expect(await publish(source)).toMatchObject({ version: 2 })
   expect(await trigger()).not.toContain('publish the DAG again')

@@ -1,12 +1,14 @@
 /** Says how a stored version differs from what its source would mean today. Viewers read this, so it quotes no values. */
 import type { ProblemView } from '@celeriac/contracts'
 import { isAppError, type DagPlan, type DagVersionRecord, type PlanOperator } from '@celeriac/core'
+import { listFrameless } from '@celeriac/dag'
 import { isDeepStrictEqual } from 'node:util'
 import { bindDatasets } from '../dags/bind-datasets.ts'
 import { readDocument, type RegistrationDeps } from '../dags/register-document.ts'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
 import { followsNewest } from '../schedules/dag-schedules.ts'
 import { listSourceDags } from '../schedules/dag-sources.ts'
+import { describeUnfilledReference } from '../schedules/unfilled-references.ts'
 
 export type CompilingDeps = Pick<RegistrationDeps, 'store' | 'algorithms' | 'documents'>
 
@@ -30,6 +32,11 @@ export async function findSourceChanges(stored: DagVersionRecord, deps: Compilin
           .slice(0, mostNamed)
           .map(({ code, path }) => `it would be refused with ${code}${path === '' ? '' : ` at ${path}`}`)
   if (stored.plan.revision !== undefined) return changes
+  const unfilled = describeUnfilledReference(stored.plan)
+  if (unfilled !== null)
+    changes.unshift(
+      `no schedule or backfill can start this version, because it ${unfilled}; publish it again, then backfill with --reprocess all`,
+    )
   const schedules = (await deps.store.listDagSchedules(stored)).filter(followsNewest)
   if (schedules.some((schedule) => listSourceDags(schedule).length > 0))
     changes.push(
@@ -82,8 +89,11 @@ const settingsOf = ({
 
 function comparePlans(stored: DagPlan, today: DagPlan): string[] {
   const idsByChange = new Map<string, string[]>()
+  const frameless = new Set(listFrameless(stored))
   for (const operator of today.operators)
     for (const key of compareOperators(stored.operators[operator.ordinal], operator)) {
+      // Frames do not matter to an operator without ports.
+      if (key === 'params.frames' && !frameless.has(operator.id)) continue
       const change = wordings[key] ?? `would have another ${key}`
       idsByChange.set(change, [...(idsByChange.get(change) ?? []), operator.id].slice(0, mostNamed + 1))
     }

@@ -22,6 +22,7 @@ import { inheritReceipts } from './writers/inherit-receipts.ts'
 import { startSubmitSpan } from './run-trace.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
 import { keepPins } from '../inputs/kept-pins.ts'
+import { requireFilledReferences } from '../schedules/unfilled-references.ts'
 import { presentTimes } from '../schedules/dag-schedules.ts'
 import {
   contextOf,
@@ -83,6 +84,7 @@ export async function submitRun(
 ): Promise<{ readonly head: RunHead; readonly isNew: boolean }> {
   const { dag, idempotencyKey, submittedBy } = submission
   const id = submission.runId ?? deps.newId()
+  if (submission.times !== undefined) requireFilledReferences(submission.dag)
   const { datasets: own, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const datasets = submission.redoes ? await keepPins(own, dag.plan, submission.redoes, deps.store) : own
   await admitRun(dag, { id, context, datasets, pool: submission.pool }, deps)
