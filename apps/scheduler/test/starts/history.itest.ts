@@ -173,9 +173,15 @@ test('a misspelt pool is refused when a document is validated, registered or run
 })
 
 test('a pool that is not set up here only gets a warning, even beside a similar one', async () => {
-  await site.call('PATCH', 'pools/nightly-exports', { weight: 2 })
-  const { warnings } = await register(documentOf('elsewhere', { pool: 'nightly-reports' }))
-  expect(warnings).toMatchObject([{ code: 'unknown_pool', path: 'pool' }])
+  for (const [defined, pool] of [
+    ['nightly-exports', 'nightly-reports'],
+    ['cpu', 'gpu'],
+    ['loads-1', 'loads-2'],
+  ]) {
+    await site.call('PATCH', `pools/${defined}`, { weight: 2 })
+    const { warnings } = await register(documentOf('elsewhere', { pool }))
+    expect(warnings).toMatchObject([{ code: 'unknown_pool', path: 'pool' }])
+  }
 })
 
 test('a pool or priority over nothing but tasks is refused unless the pool has a limit', async () => {

@@ -36,6 +36,7 @@ export const documentKeys: KnownKeys = {
     'pool',
     'priority',
   ],
+  advice: 'remove it',
 }
 
 export const dagKeys: KnownKeys = {
@@ -57,6 +58,7 @@ export const dagKeys: KnownKeys = {
     'pool',
     'priority',
   ],
+  advice: 'move it under operator_details if it is an operator',
 }
 
 export const operatorKeys: KnownKeys = {
@@ -100,6 +102,7 @@ export const operatorKeys: KnownKeys = {
     'pool',
     'priority',
   ],
+  advice: 'move it under params if it is a parameter of the algorithm',
 }
 
 export const canvasKeys: KnownKeys = {
@@ -217,6 +220,32 @@ export function refuseUnknownKeys(
   return unknown.length === 0
 }
 
+const ownKeyAdvice = 'begin its name with x- if it is your own'
+const scheduleKeys = ['catch_up', 'catch_up_limit', 'overlap', 'after', 'every', 'start_paused', 'end_at']
+
+/** Where a key belongs that is known in another place. */
+function findHome(key: string): string | undefined {
+  if (documentKeys.used.includes(key)) return 'at the top of the document'
+  if (dagKeys.used.includes(key)) return 'under dag'
+  if (scheduleKeys.includes(key)) return 'under schedule'
+  return operatorKeys.used.includes(key) ? 'on an operator' : undefined
+}
+
+function adviseOnKey(
+  key: string,
+  known: KnownKeys,
+  problems: ProblemList,
+): { readonly hint: string; readonly suggestion?: string } {
+  const spelling = Object.hasOwn(spellings, key) ? spellings[key] : undefined
+  const [name = ''] = spelling?.split(':') ?? []
+  if (known.used.includes(name)) return { hint: `write ${spelling}`, suggestion: name }
+  const home = known === canvasKeys ? undefined : findHome(key)
+  if (home !== undefined) return { hint: `write it ${home}, or ${ownKeyAdvice}` }
+  const suggestion = problems.nearest(key, known.used)
+  if (suggestion !== undefined) return { hint: `did you mean ${suggestion}?`, suggestion }
+  return { hint: `${known.advice ?? `the keys here are ${known.used.join(', ')}`}, or ${ownKeyAdvice}` }
+}
+
 /** Refuses the keys that Celeriac does not know. Keys that begin with `x-` are the author's own. */
 export function checkKeys(
   mapping: YamlMapping,
@@ -229,16 +258,7 @@ export function checkKeys(
     const keyPath = [...path, key]
     // A key with an anchor is there to be merged elsewhere, and is no misspelling.
     const isAnchor = path.length < 2 && !node.isAlias && node.outer < node.start
-    const spelling = Object.hasOwn(spellings, key) ? spellings[key] : undefined
-    const [name = ''] = spelling?.split(':') ?? []
-    const nearest = known.used.includes(name) ? name : problems.nearest(key, known.used)
-    const suggestion = isAnchor ? undefined : nearest
-    const hint =
-      suggestion === undefined
-        ? (known.advice ?? `remove it, or begin its name with x- if it is your own`)
-        : suggestion === name
-          ? `write ${spelling}`
-          : `did you mean ${suggestion}?`
+    const { hint, suggestion } = isAnchor ? { hint: ownKeyAdvice } : adviseOnKey(key, known, problems)
     const message = `${JSON.stringify(key.slice(0, 80))} is not a known key; ${hint}`
     problems.add({ code: 'unknown_key', message, path: keyPath, atKey: true, suggestion })
   }

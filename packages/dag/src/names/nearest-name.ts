@@ -30,8 +30,14 @@ export function nearestName(name: string, candidates: Iterable<string>): string 
   return best
 }
 
-/** Whether two names differ only by case, one character or the order of their letters. Similar names often differ on purpose. */
+/**
+ * Whether two names differ only by case, one character or the order of their letters. Short names such as `cpu` and `gpu`, and
+ * numbered ones, differ on purpose.
+ */
 export function isMisspelling(name: string, nearest: string): boolean {
   const [one, other] = [name.toLowerCase(), nearest.toLowerCase()]
-  return distance(one, other) <= 1 || letters(one) === letters(other)
+  if (one === other) return true
+  if (one.replaceAll(/\d/g, '') === other.replaceAll(/\d/g, '')) return false
+  const isShort = one.length < 5 && one.length === other.length
+  return letters(one) === letters(other) || (!isShort && distance(one, other) === 1)
 }
