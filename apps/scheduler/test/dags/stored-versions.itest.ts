@@ -108,14 +108,26 @@ test('a plan that holds a reference as text runs by hand, but not on its schedul
   await backfill()
 })
 
-test('a viewer cannot read a bundle that may hold ignored files', async () => {
-  const upload = (text: string) => site.call('POST', 'bundles', { files: { 'local_settings.py': text } })
-  const [old, current] = [await upload('HOST = "a"'), await upload('HOST = "b"')]
-  await site.sql('insert into unscreened_bundles values ($1)', [old.id])
+test('a viewer cannot read a bundle that may hold ignored files, or a copy of one of its files', async () => {
   const { secret } = await site.call('POST', 'tokens', { name: 'reader', role: 'viewer' })
-  const asViewer = ({ id }) =>
+  const asViewer = (id: string) =>
     site.call('GET', `bundles/${id}`, undefined, undefined, { authorization: `Bearer ${secret}` })
+  async function apply(files: object, commit?: string): Promise<string> {
+    const { id } = await site.call('POST', 'bundles', { files })
+    const source = documentOf('packed', { algo_name: 'python', params: { file: 'main.py', bundle: id } })
+    const documents = [{ file: 'packed.yaml', source }]
+    expect((await site.call('POST', 'applies', { project: 'packed', documents, commit })).applied).toBe(true)
+    return id
+  }
+  const ignored = { 'local_settings.py': 'HOST = "a"' }
+  const old = await apply({ 'main.py': '# first', ...ignored })
+  await site.store.addUnscreenedBundle(old)
   await expect(asViewer(old)).rejects.toThrow('403')
-  expect((await asViewer(current)).files).toEqual({ 'local_settings.py': 'HOST = "b"' })
-  expect((await site.call('GET', `bundles/${old.id}`)).files).toEqual({ 'local_settings.py': 'HOST = "a"' })
+  expect((await site.call('GET', `bundles/${old}`)).files).toMatchObject(ignored)
+
+  expect((await asViewer(await apply({ 'main.py': '# first' }, 'abc1234'))).files).toEqual({
+    'main.py': '# first',
+  })
+  await asViewer(await apply({ 'main.py': '# rewritten' }))
+  await expect(asViewer(await apply({ 'main.py': '# pulled and edited', ...ignored }))).rejects.toThrow('403')
 })

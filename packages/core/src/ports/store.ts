@@ -300,6 +300,7 @@ export interface Store
   }): Promise<readonly Pick<DagVersionRecord, 'plan' | 'contentHash'>[]>
   /** Whether the bundle was packed when files that git ignores could still get into one. */
   isUnscreenedBundle(id: string): Promise<boolean>
+  addUnscreenedBundle(id: string): Promise<void>
   findDagVersion(dag: {
     readonly idOrName: string
     readonly version?: number

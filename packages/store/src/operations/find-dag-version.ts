@@ -3,7 +3,7 @@ import { and, eq, gt, ne, sql, type SQL } from 'drizzle-orm'
 import type { DagVersionRecord } from '@celeriac/core'
 import type { Operation } from '../database.ts'
 import { epochMs } from '../schema/columns.ts'
-import { dags, dagVersions, unscreenedBundles } from '../schema/index.ts'
+import { dags, dagVersions } from '../schema/index.ts'
 import { isUuid } from '../uuid.ts'
 
 export const authorshipColumn = sql<Pick<DagVersionRecord, 'author' | 'origin' | 'publications'>>`
@@ -77,10 +77,3 @@ export const listVersionsOfSource: Operation<'listVersionsOfSource'> = (
         ),
       ),
   )
-
-export const isUnscreenedBundle: Operation<'isUnscreenedBundle'> = async (database, id) => {
-  const rows = await database.query((db) =>
-    db.select().from(unscreenedBundles).where(eq(unscreenedBundles.id, id)),
-  )
-  return rows.length > 0
-}

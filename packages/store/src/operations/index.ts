@@ -40,7 +40,8 @@ export { findAdmission } from './find-admission.ts'
 export { findBackfillProgress, findDagNames, listSchedulesOfDags } from './grid/dag-overview.ts'
 export { findGridCells, listOperatorIds } from './grid/grid-cells.ts'
 export { findGridRuns, listGridRuns, listRecentRuns } from './grid/grid-runs.ts'
-export { findDagVersion, isUnscreenedBundle, listVersionsOfSource } from './find-dag-version.ts'
+export { findDagVersion, listVersionsOfSource } from './find-dag-version.ts'
+export { addUnscreenedBundle, isUnscreenedBundle } from './unscreened-bundles.ts'
 export { findOperatorTask, findRun, findRunHead, findSmallRuns } from './find-run.ts'
 export {
   createIris,

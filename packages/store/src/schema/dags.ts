@@ -100,7 +100,7 @@ export const dagVersions = pgTable(
   ],
 )
 
-/** The bundles that may hold files which git ignores. Only a migration adds to them, and viewers cannot read them. */
+/** The bundles that may hold files which git ignores. Viewers cannot read them. */
 export const unscreenedBundles = pgTable('unscreened_bundles', { id: text('id').primaryKey() })
 
 /** The names that DAGs had before they were renamed. Callers and followers that use them keep working. */

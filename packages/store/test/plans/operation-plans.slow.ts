@@ -93,6 +93,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
       run: (store) => store.listVersionsOfSource({ name: 'dag-7', source: 'dag: {}', exceptHash: '' }),
     },
   ],
+  addUnscreenedBundle: [{ what: 'a new one', run: (store) => store.addUnscreenedBundle('1') }],
   isUnscreenedBundle: [{ what: 'by id', run: (store) => store.isUnscreenedBundle('0') }],
   findDagVersion: [
     {

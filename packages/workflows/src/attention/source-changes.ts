@@ -5,6 +5,7 @@ import { listFrameless } from '@celeriac/dag'
 import { isDeepStrictEqual } from 'node:util'
 import { bindDatasets } from '../dags/bind-datasets.ts'
 import { readDocument, type RegistrationDeps } from '../dags/register-document.ts'
+import { listBundles } from '../dags/unscreened-bundles.ts'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
 import { followsNewest } from '../schedules/dag-schedules.ts'
 import { listSourceDags } from '../schedules/dag-sources.ts'
@@ -42,7 +43,7 @@ export async function findSourceChanges(stored: DagVersionRecord, deps: Compilin
     changes.push(
       'its schedule would go by the due times of its sources, so a run by hand would not stand in for one',
     )
-  if (stored.plan.operators.some(({ params }) => typeof params['bundle'] === 'string'))
+  if (listBundles(stored.plan).length > 0)
     changes.push('its stored files may include ones that git ignores, so change any secret in those')
   return changes
 }

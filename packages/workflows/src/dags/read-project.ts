@@ -40,7 +40,7 @@ export async function readProject(
         continue
       }
       const bundleUses = request.dry_run ? await keepStored(read.bundleUses, gate) : read.bundleUses
-      const warnings = await admitSteps({ ...read, bundleUses }, gate, deps.store)
+      const warnings = await admitSteps({ ...read, bundleUses, commit: request.commit }, gate, deps.store)
       documents.set(read.name, { ...read, warnings: [...read.warnings, ...warnings] })
     } catch (error) {
       problems.push(...placeProblems({ source, file, index }, toProblems(error)))

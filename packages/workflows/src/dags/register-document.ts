@@ -92,7 +92,7 @@ export async function registerDocument(
   if (problems.length > 0) throw invalidDag(problems)
   // Code that is allowed and not stored needs no entry in the audit log.
   const gate = isDryRun && codeGate?.isOpen ? { ...codeGate, admit: () => Promise.resolve() } : codeGate
-  const fileWarnings = await admitSteps(read, gate, store)
+  const fileWarnings = await admitSteps({ ...read, commit: options.origin?.commit }, gate, store)
   const sourceProblems = isDraft ? [] : await checkSources(read, deps)
   if (sourceProblems.length > 0) throw invalidDag(sourceProblems)
   const checked = { ...read, warnings: [...read.warnings, ...fileWarnings] }

@@ -5,6 +5,7 @@ import { AppError, type DagPlan, type Store } from '@celeriac/core'
 import { listStepCode, type BundleUse } from '@celeriac/dag'
 import { describeBundleSecrets } from './bundle-secrets.ts'
 import { invalidDag } from './check-document.ts'
+import { inheritUnscreened, listBundles } from './unscreened-bundles.ts'
 
 /** The steps of a document whose code its DAG does not have yet. */
 export interface NewCode {
@@ -26,6 +27,8 @@ interface Submitted {
   readonly contentHash: string
   readonly plan: DagPlan
   readonly bundleUses: readonly BundleUse[]
+  /** The commit that the document comes from, if it is known. */
+  readonly commit?: string | undefined
 }
 
 /** Editors may go back this many versions to code that the DAG once had. They can run those versions anyway. */
@@ -37,7 +40,7 @@ const versionsSearched = 20
  * Throws AUTH_FORBIDDEN, VALIDATION_DAG_INVALID.
  */
 export async function admitSteps(
-  { name, contentHash, plan, bundleUses }: Submitted,
+  { name, contentHash, plan, bundleUses, commit }: Submitted,
   gate: CodeGate | undefined,
   store: Store,
 ): Promise<ProblemView[]> {
@@ -53,6 +56,14 @@ export async function admitSteps(
     await store.noteLooseFile({ kind: 'bundle', key })
   const problems = await checkBundles(bundleUses, gate.artifacts)
   if (problems.some(({ severity }) => severity === 'error')) throw invalidDag(problems)
+  // Only in a clean checkout has the packer seen which files git ignores.
+  if (bundleUses.length > 0 && (commit === undefined || commit.endsWith('-dirty'))) {
+    const earlier = new Set<string>()
+    for await (const each of earlierPlans(name, versionsSearched, store))
+      for (const id of listBundles(each)) earlier.add(id)
+    const ids = new Set(bundleUses.map(({ bundle }) => bundle))
+    await inheritUnscreened(ids, earlier, { store, artifacts: gate.artifacts })
+  }
   const unknown = new Set(steps.values())
   for await (const earlier of earlierPlans(name, gate.isOpen ? 0 : versionsSearched, store)) {
     for (const code of listStepCode(earlier).values()) unknown.delete(code)
