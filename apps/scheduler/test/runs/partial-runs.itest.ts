@@ -218,8 +218,8 @@ test('an idempotency key stands for one selection', async () => {
 test('pointers of the cache go when their attempt has gone', async () => {
   const { source } = await halfway()
   const { artifacts } = api.deps
-  const folder = join(pathOf(artifacts.root), 'cache')
-  await mkdir(folder)
+  const folder = join(pathOf(artifacts.root), 'cache', 'v2')
+  await mkdir(folder, { recursive: true })
   for (const operatorId of ['a', 'd'])
     await writeFile(
       join(folder, operatorId.repeat(64)),
