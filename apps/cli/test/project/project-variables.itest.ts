@@ -98,8 +98,8 @@ test.each([
   expect((await run('compile', yamlDag('a'), text)).err).toMatch(message)
 })
 
-test('a misspelt schedule fails only with --strict', async () => {
-  const document = yamlDag('a', undefined, 'schedul: daily')
+test('a warning fails only with --strict', async () => {
+  const document = yamlDag('a', undefined, "schedule: { cron: '@daily', timezone: EST }")
   expect([(await run('validate', document)).code, (await run('validate --strict', document)).code]).toEqual([
     0, 4,
   ])
