@@ -33,6 +33,7 @@ const shared = {
   target: 'node20.19',
   tsconfigRaw: '{}',
   minifyWhitespace: true,
+  minifySyntax: true,
   lineLimit: 200,
   legalComments: 'eof',
   logLevel: 'warning',
@@ -64,7 +65,7 @@ export async function bundleModules(entryPoints, outdir) {
       }
     })
   }
-  return listPackages(await writeChunks({ entryPoints, outdir, metafile: true }, setup))
+  return listPackages(await writeChunks({ entryPoints, outdir, metafile: true, minifySyntax: true }, setup))
 }
 
 /**
