@@ -90,6 +90,7 @@ class Client(PeriodMethods):
         alias: str | None = None,
         threshold: float | None = None,
         params: Mapping[str, Any] | None = None,
+        edition: int | None = None,  # Accepted, without effect.
         **options: Any,
     ) -> Run:
         """Starts a run that prepares the data, trains, evaluates on the share `test` and registers as `deploy`.
