@@ -69,15 +69,16 @@ test('a stock Celery worker gets the task of a target, and a document cannot nam
     CELERIAC_TEST_BACKEND: 'rpc://',
   })
   try {
-    const notify = {
-      on_success: ['call', target.url, target, 'tasks.add', { kind: 'task', task: 'tasks.add' }],
-    }
     const dag = { operator_list: ['add'], operator_details: { add: { task: 'tasks.add', args: [1] } } }
-    const { id } = await platform.api.submit(JSON.stringify({ name: 'sum', notify, dag }))
+    const submit = (named: unknown) =>
+      platform.api.submit(JSON.stringify({ name: 'sum', notify: { on_success: [named] }, dag }))
+    for (const named of [target.url, target, 'tasks.add', { kind: 'task', task: 'tasks.add' }])
+      await expect(submit(named)).rejects.toThrow('write the name of a target')
+    const { id } = await submit('call')
     await expect.poll(() => celery.output).toMatch(/tasks\.echo.* succeeded .*'type': 'run\.succeeded'/)
     const { items } = await platform.api.json('GET', '/api/v1/notifications')
     const sent = items.map(({ run_id: run, target: name }) => `${run} ${name}`)
-    expect(sent.toSorted()).toEqual([`${id} (invalid)`, `${id} call`])
+    expect(sent).toEqual([`${id} call`])
     expect(calls).toEqual([])
   } finally {
     await celery.stop()

@@ -264,7 +264,7 @@ def compare_chains(r, is_exact):
         for at in range(0, len(sources), 4)
     ]
 
-    @dag(cache=True, **({"frames": "pandas"} if is_exact else {}))
+    @dag(cache=True, **({} if is_exact else {"frames": "plain"}))
     def chained():
         start = begin()
         for chain, (made, links) in enumerate(chains):
@@ -297,7 +297,7 @@ def compare_chains(r, is_exact):
             )
 
 
-def default_frames(r):
+def plain_frames(r):
     compare_chains(r, is_exact=False)
 
 

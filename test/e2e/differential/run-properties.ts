@@ -9,7 +9,7 @@ import { root } from '../../support/processes.ts'
 /** The properties of check.py that compare the ways to run a DAG, by the title of their test. */
 export const comparisons = [
   ['get the same values', ['arguments', 'passed_values', 'parameters', 'cache_keys']],
-  ['get the same frames', ['default_frames', 'pandas_frames']],
+  ['get the same frames', ['plain_frames', 'pandas_frames']],
   [
     'get the same Series, arrays, Polars, files and objects',
     ['other_ports', 'files_of_items', 'arrays_of_items_and_children'],

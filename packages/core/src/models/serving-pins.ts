@@ -1,5 +1,5 @@
 /**
- * What a retraining keeps of the version that serves. It is fixed when the run is created and stored among the run's
+ * A retraining keeps the positive label and the optional inputs of the serving version. They are fixed when the run is created and stored among the run's
  * pins, so retries and reruns agree. A version that breaks its callers anyway is held by `review_model_version`.
  */
 import { isMapping, type JsonObject, type JsonValue } from '../encoding/json.ts'

@@ -1,6 +1,7 @@
 import type { Store } from '@celeriac/core'
 
-export const fillFormerNames = `insert into former_dag_names select 'was-' || name, id from dags; analyze former_dag_names`
+export const fillDagCatalog = `insert into former_dag_names select 'was-' || name, id from dags; analyze former_dag_names;
+  insert into unscreened_bundles select md5(n::text) from generate_series(1, 10000) n; analyze unscreened_bundles`
 
 export const dagCatalogCases = (dagId: string) => ({
   changeDags: 'only a lock and savepoints of its own',

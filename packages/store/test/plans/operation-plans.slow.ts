@@ -19,7 +19,7 @@ import { accountCases, fillAccounts } from './account-plan-cases.ts'
 import { childRunCases } from './child-run-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
-import { dagCatalogCases, fillFormerNames } from './dag-plan-cases.ts'
+import { dagCatalogCases, fillDagCatalog } from './dag-plan-cases.ts'
 import { poolCases } from './pool-plan-cases.ts'
 import { queueUseCases } from './queue-use-plan-cases.ts'
 import { fillNotifications, notificationCases, unusedCases } from './notification-plan-cases.ts'
@@ -315,7 +315,7 @@ beforeAll(async () => {
   database = await createTestDatabase()
   await fillHistory(database.sql, history)
   await database.sql(`insert into run_tags values ('${finishedRun}', 'baseline'); analyze run_tags`)
-  await database.sql(fillFormerNames)
+  await database.sql(fillDagCatalog)
   await database.sql(fillRunRecords)
   await fillSchedules(database.sql)
   await fillRetention(database.sql)
