@@ -16,13 +16,14 @@ const git = (folder: string, ...args: string[]): Promise<string | null> =>
     )
   })
 
-/** The commit, with `-dirty` if `path` differs from it. */
+/** The commit, with `-dirty` if `path` differs from it or is ignored. */
 export async function readCommit(folder: string, path = '.'): Promise<string | undefined> {
-  const [commit, changes] = await Promise.all([
+  const [commit, changes, ignored] = await Promise.all([
     git(folder, 'rev-parse', '--verify', 'HEAD'),
     git(folder, 'status', '--porcelain', '--', path),
+    git(folder, 'check-ignore', '--quiet', path),
   ])
-  return commit === null ? undefined : `${commit}${changes === '' ? '' : '-dirty'}`
+  return commit === null ? undefined : `${commit}${changes === '' && ignored === null ? '' : '-dirty'}`
 }
 
 /** The folder's path in its repository, such as `dags/`. */

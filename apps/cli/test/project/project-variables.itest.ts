@@ -2,7 +2,7 @@ import { load } from 'js-yaml'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { identifyFolder } from '../../src/project/git-source.ts'
+import { describeSource, identifyFolder } from '../../src/project/git-source.ts'
 import { runCli } from '../cli-harness.ts'
 import { createFolder, yamlDag } from './project-folders.ts'
 
@@ -117,6 +117,19 @@ test.each([
   ])
     execFileSync('git', args, { cwd })
   expect(await identifyFolder(join(cwd, 'dags'))).toBe('git.invalid/data/shop#dags')
+})
+
+test('a document that git ignores does not come from the commit', async () => {
+  const cwd = createFolder({ '.gitignore': 'tmp/', 'a.yaml': '', 'tmp/b.yaml': '' })
+  const identity = ['-c', 'user.name=ci', '-c', 'user.email=ci@git.invalid']
+  for (const args of [
+    ['init', '-q'],
+    ['add', '.'],
+    [...identity, 'commit', '-qm', 'first'],
+  ])
+    execFileSync('git', args, { cwd })
+  expect((await describeSource(join(cwd, 'a.yaml'))).commit).toMatch(/^[\da-f]+$/)
+  expect((await describeSource(join(cwd, 'tmp/b.yaml'))).commit).toMatch(/-dirty$/)
 })
 
 const withEdition = 'name: p\nedition: 2027'

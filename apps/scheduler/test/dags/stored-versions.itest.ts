@@ -108,7 +108,7 @@ test('a plan that holds a reference as text runs by hand, but not on its schedul
   await backfill()
 })
 
-test('a viewer cannot read a bundle that may hold ignored files, or a copy of one of its files', async () => {
+test('a viewer cannot read a bundle that may hold ignored files, or an edited copy of it', async () => {
   const { secret } = await site.call('POST', 'tokens', { name: 'reader', role: 'viewer' })
   const asViewer = (id: string) =>
     site.call('GET', `bundles/${id}`, undefined, undefined, { authorization: `Bearer ${secret}` })
@@ -129,5 +129,7 @@ test('a viewer cannot read a bundle that may hold ignored files, or a copy of on
     'main.py': '# first',
   })
   await asViewer(await apply({ 'main.py': '# rewritten' }))
-  await expect(asViewer(await apply({ 'main.py': '# pulled and edited', ...ignored }))).rejects.toThrow('403')
+  await expect(
+    asViewer(await apply({ 'main.py': '# pulled', 'local_settings.py': 'HOST = "a" # edited' })),
+  ).rejects.toThrow('403')
 })
