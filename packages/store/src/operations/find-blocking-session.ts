@@ -9,7 +9,7 @@ const statement: Statement = {
   name: 'find_blocking_session',
   text: `
     with recursive chain (waiter, is_engine, pid) as (
-      select pid, query ~ '^(select commit_batch|insert into "partitions")', unnest(pg_blocking_pids(pid))
+      select pid, query ~ '^[[:space:]]*(select commit_batch|insert into "?partitions)', unnest(pg_blocking_pids(pid))
       from pg_stat_activity
       where wait_event_type = 'Lock' and datname = current_database()
         and application_name = current_setting('application_name')
