@@ -23,9 +23,9 @@ export { hideBundleSecrets } from './dags/bundle-secrets.ts'
 export { checkBundles, type CodeGate } from './dags/step-code.ts'
 export { dagHeadView, dagSummaryView, dagView, listedDagView } from './dags/views.ts'
 export {
-  allotDatasetId,
   findDataset,
   findReplacedId,
+  findUploadedId,
   resolveDatasetId,
   scopeOfCaller,
 } from './inputs/dataset-names.ts'

@@ -13,7 +13,7 @@ import { readingQuery } from './reading-flags.ts'
 import { describeOptions, readingLines } from './reading-lines.ts'
 import { uploadDataset, type UploadFlags } from './upload-dataset.ts'
 
-/** Looks up a name or an id. The server refuses an ambiguous name, and lists the candidates. */
+/** Looks up a name or an id. */
 export const resolveDataset = (client: Client, nameOrId: string | number): Promise<DatasetView> =>
   client.getDataset(nameOrId)
 
@@ -69,7 +69,7 @@ async function findOrUpload(client: Client, file: string, flags: RemoteFlags, io
   if (earlier !== undefined)
     io.err(
       oneLine(
-        `${earlier.name} keeps its data; to replace it: celeriac datasets add ${shellWord(file)} --id ${earlier.id} --replace`,
+        `${earlier.name} keeps its data; to add this file as its new version: celeriac datasets add ${shellWord(file)}`,
       ),
     )
   if (dataset.reading?.doubts.length) for (const line of readingLines(dataset, io)) io.err(line)
@@ -113,7 +113,11 @@ export async function findUploads(client: Client, file: string): Promise<Uploads
   const same = namesakes.find((each) => (isPacked ? each.name === hashedName : hasContent(each)))
   const isTaken = namesakes.some((each) => datasetNameOf(each.name) === stem)
   const variantName = `${variantPrefix}${randomUUID().slice(0, 6)}`
-  return { name: isTaken || isPacked ? hashedName : stem, namesakes, same, variants, variantName }
+  // An upload may since have put other rows under the hashed name.
+  const suffixed = namesakes.some((each) => each.name === hashedName)
+    ? `${stem}-${randomUUID().slice(0, 8)}`
+    : hashedName
+  return { name: isTaken || isPacked ? suffixed : stem, namesakes, same, variants, variantName }
 }
 
 const nameOptions = (dataset: DatasetView): string =>
@@ -126,7 +130,7 @@ async function uploadLike(
   io: Io,
 ): Promise<DatasetView> {
   const earlier = namesakes.find((each) => describeOptions(each) !== '')
-  const naming = { name, uniqueName: namesakes.every((each) => each.name !== name) }
+  const naming = { name, uniqueName: true }
   if (earlier === undefined) return uploadDataset(client, file, naming, io)
   const options = nameOptions(earlier)
   const dataset = await uploadDataset(client, file, { ...naming, optionsFrom: earlier.id }, io).catch(

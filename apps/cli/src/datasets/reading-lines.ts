@@ -29,8 +29,9 @@ export function readingLines(
     ...reading.doubts.map((doubt) => doubtLine(doubt, screen)),
   ]
   if (reading.doubts.every(({ choices }) => choices.length === 0)) return lines
-  const target = name === undefined || !Number.isNaN(Number(name)) ? id : shellWord(legible(name))
-  const again = `  celeriac datasets add FILE --id ${target} --replace ${flagsOf(reading.options)}`
+  const target =
+    name === undefined || /^\d+$/.test(name) ? `--id ${id} --replace` : `--name ${shellWord(legible(name))}`
+  const again = `  celeriac datasets add FILE ${target} ${flagsOf(reading.options)}`
   return [...lines, 'to read the file differently, add these flags to', again.trimEnd()]
 }
 

@@ -31,6 +31,10 @@ function write(name: string, content: string | Buffer): string {
 
 const add = (name: string, ...flags: string[]) =>
   json('datasets', 'add', write(name, 'n\n1\n-999\n'), ...flags)
+const addRows = (name: string, rows: number, ...flags: string[]) =>
+  json('datasets', 'add', write(name, `n\n${'1\n'.repeat(rows)}`), ...flags)
+const fileRead = async (run: { id: string }, dataset: number) =>
+  (await site.store.findRun(run.id))!.head.datasets[dataset].uri
 const reads = (params: object) => ({ read: { algo_name: 'read_file', params } })
 const reader = (name: string, params: object, top = {}) =>
   JSON.stringify({ name, ...top, dag: { operator_details: reads(params) } })
@@ -74,27 +78,58 @@ site.scripts.set('save', ({ runId, params }) => {
   return { status: 'succeeded', result: { outputs: {}, metrics: {}, compat: [], written_dataset: file } }
 })
 
-test('a name finds its data set, digits stay ids, and an ambiguous name lists the candidates', async () => {
+test('a name finds its data set, and digits stay ids', async () => {
   const { id } = await add('members.csv')
   await add(`${id}.csv`)
   for (const name of ['members', 'members.csv', `${id}`])
     expect((await json('datasets', 'show', name)).id).toBe(id)
   const task = await site.call('POST', 'train', { algorithm: 'kmeans', dataset: 'members' })
   expect(JSON.stringify(task)).toMatch(new RegExp(`(data_id|dataset): ${id}\\b`))
-  expect((await cli('datasets', 'add', join(folder, 'members.csv'))).err).toContain('2 data sets are named')
-  const { code, err } = await cli('datasets', 'remove', 'members')
-  expect([code, err]).toEqual([4, expect.stringMatching(`ids ${id + 2} .*, ${id} `)])
   expect(await cli('datasets', 'show', 'nobody')).toMatchObject({ code: 3 })
 })
 
-test('only --id chooses the data set to replace, and it needs --replace', async () => {
-  const { id } = await add('daily.csv', '--id', 'today')
-  expect(await cli('datasets', 'add', join(folder, 'daily.csv'), '--id', 'today')).toMatchObject({
-    err: expect.stringContaining('--replace'),
-    out: '',
-  })
-  for (const step of [1, 2])
-    expect(await add('daily.csv', '--name', 'today', '--replace')).toMatchObject({ id: id + step })
+test('an upload to a name adds a version, which DAGs read, while earlier runs keep their rows', async () => {
+  const first = await addRows('week.csv', 1)
+  await register(reader('week', { dataset: 'week' }))
+  const earlier = await start('week')
+  for (const [index, flags] of [[], ['--id', 'week'], ['--name', 'week.csv']].entries()) {
+    const next = await addRows('week.csv', index + 2, ...flags)
+    expect(next).toMatchObject({ id: first.id, name: 'week', rows: index + 2 })
+    expect(await fileRead(await start('week'), first.id)).toBe(next.uri)
+  }
+  expect(await fileRead(earlier, first.id)).toBe(first.uri)
+  expect((await json('datasets', 'show', 'week')).files).toHaveLength(4)
+})
+
+test('first uploads to one name at the same moment make one data set', async () => {
+  const uploads = [1, 2, 3, 4].map((rows) => addRows(`first-${rows}.csv`, rows, '--name', 'at-once'))
+  expect(new Set((await Promise.all(uploads)).map(({ id }) => id)).size).toBe(1)
+})
+
+test('an upload by id needs --replace, keeps its name, and does not take the name of another', async () => {
+  const { id } = await add('owner.csv')
+  expect(await add('owner.csv', '--id', '9000')).toMatchObject({ id: 9000, name: 'owner-9000' })
+  expect((await cli('datasets', 'add', join(folder, 'owner.csv'), '--id', `${id}`)).err).toContain(
+    '--replace',
+  )
+  expect(await add('next.csv', '--id', `${id}`, '--replace')).toMatchObject({ id, name: 'owner' })
+})
+
+test('of stored data sets that share a name, the one that DAGs are bound to gets the next upload', async () => {
+  const first = await addRows('twin.csv', 1, '--id', '9100')
+  await register(reader('twin', { dataset: 'twin' }))
+  const [other] = await site.store.findDatasets([(await addRows('other.csv', 2)).id])
+  const { id: _id, createdAt: _time, ...file } = other!
+  const second = await site.store.createDataset({ ...file, name: 'twin', replace: false })
+  expect((await json('datasets', 'show', 'twin')).id).toBe(second.id)
+  await expect(register(reader('later', { dataset: 'twin' }))).rejects.toThrow('2 data sets are named')
+  expect((await cli('datasets', 'remove', 'twin')).err).toMatch(RegExp(`ids ${second.id} .*, ${first.id} `))
+
+  const third = await addRows('twin.csv', 3)
+  await register(reader('later', { dataset: 'twin' }))
+  for (const dag of ['twin', 'later']) expect(await fileRead(await start(dag), first.id)).toBe(third.uri)
+  expect((await json('datasets', 'show', 'twin')).rows).toBe(3)
+  expect((await json('datasets', 'show', `${second.id}`)).rows).toBe(2)
 })
 
 test('a replacement keeps the options that it is not given', async () => {
@@ -137,7 +172,7 @@ test('apply uploads a data file too, but not in a dry run', async () => {
   expect((await apply('--dry-run', '--strict')).dags).toMatchObject([{ change: 'unchanged' }])
 })
 
-test('a published DAG keeps its data set until it is published again', async () => {
+test('a DAG whose data set was removed reads its successor once it is published again', async () => {
   const document = reader('bound', { dataset: 'orders' })
   expect(await site.call('POST', 'dags/validate', document)).toMatchObject({
     valid: false,
@@ -146,12 +181,12 @@ test('a published DAG keeps its data set until it is published again', async () 
   const first = await add('orders.csv')
   await register(document)
   expect((await json('datasets', 'readers', 'orders')).dags).toEqual(['bound'])
-  const second = await add('orders.csv')
   expect(await idRead(start('bound'))).toBe(first.id)
   expect(await cli('datasets', 'remove', `${first.id}`)).toMatchObject({
     code: 0,
     err: expect.stringContaining('warning: DAG bound reads this data set'),
   })
+  const second = await add('orders.csv')
   await register(document)
   expect(await idRead(start('bound'))).toBe(second.id)
 })
@@ -283,4 +318,6 @@ test('each team has its own names', async () => {
   expect(await idRead(json('run', write('team.json', reader('file', { path: 'shared.csv' }))))).toBe(own.id)
   await json('datasets', 'remove', 'shared')
   await expect(start('ours', { source: 'shared' })).rejects.toThrow('belongs to the team risk')
+  await site.store.setTeamPrivate('risk', true)
+  await expect(start('ours', { source: 'shared' })).rejects.toThrow('there is no data set named')
 })

@@ -229,9 +229,12 @@ test('validation reports a path that write_file cannot write to', async () => {
 test('no hint takes a name of digits for an id', async () => {
   const document = write('digits/d.yaml', reader('digits', { path: '1.csv' }))
   write('digits/1.csv', 'n\n1\n')
-  const { id, name } = await findPin(JSON.parse((await cli('run', document, '--json')).out))
+  const { name } = await findPin(JSON.parse((await cli('run', document, '--json')).out))
   write('digits/1.csv', 'n\n2\n')
-  expect([name, (await cli('run', document)).err]).toEqual(['data-1', expect.stringContaining(`--id ${id} `)])
+  expect([name, (await cli('run', document)).err]).toEqual([
+    'data-1',
+    expect.stringContaining('data-1 keeps its data'),
+  ])
   const named = await cli('datasets', 'add', join(folder, 'digits/1.csv'), '--name', '2024', '--json')
   expect(JSON.parse(named.out).name).toBe('data-2024')
 })

@@ -6,11 +6,8 @@
  */
 import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
 import {
-  avoidDigitName,
-  datasetNameOf,
   describeColumnChanges,
   fileNameHeader,
-  stripTableExtension,
   type ColumnChangesView,
   type DatasetView,
   type WorkbookPreviewView,
@@ -19,16 +16,7 @@ import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import { type HttpTimes, arrivingChunks, inTime } from '@celeriac/runtime/http'
 import { decoders, Staging, readTable, type TableOptions, checkOptions, parseRename } from '@celeriac/tabular'
-import {
-  allotDatasetId,
-  claimObject,
-  findDataset,
-  findReplacedId,
-  scopeOfCaller,
-  findDatasetReaders,
-  type Intake,
-  type GuardDeps,
-} from '@celeriac/workflows'
+import { findDataset, findDatasetReaders, type Intake, type GuardDeps } from '@celeriac/workflows'
 import type { IncomingMessage } from 'node:http'
 import { unescape } from 'node:querystring'
 import {
@@ -38,15 +26,12 @@ import {
   requireSameDialect,
 } from './inherit-options.ts'
 import { requireFileOf, requireNoRemoval } from './remove-dataset.ts'
+import { chooseTarget, claimUpload, makeUpName, type TargetQuery } from './upload-target.ts'
 import { openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
 
-export interface UploadQuery extends TableOptions {
-  readonly id?: number | string | undefined
-  readonly name?: string | undefined
+export interface UploadQuery extends TableOptions, TargetQuery {
   readonly rename?: readonly string[] | undefined
   readonly options_from?: number | string | undefined
-  readonly replace: boolean
-  readonly unique_name?: boolean
   readonly keep_columns?: boolean
   readonly needsRows?: boolean
 }
@@ -75,17 +60,12 @@ export async function receiveDataset(
 ): Promise<ReceivedDataset> {
   const givenRename = parseRename(query.rename ?? [])
   checkOptions(query)
-  const givenName = typeof query.id === 'string' ? query.id : undefined
-  const id = typeof query.id === 'string' ? await deps.intake.watch(findIdOfName(query.id, deps)) : query.id
-  const team = await claimObject(id === undefined ? null : { kind: 'dataset', name: String(id) }, deps)
-  if (id !== undefined && !query.replace) await refuseTaken(id, deps.store)
   // An upload may take as long as it likes, but not stand still.
   const { uploadStallMs: stallMs } = deps.times
+  const team = await claimUpload(query, deps)
   const upload = 'stream' in request ? request : await inTime(openUpload(request), stallMs)
-  const [old] =
-    id !== undefined && query.replace ? await deps.intake.watch(deps.store.findDatasets([id])) : []
-  const name =
-    query.name ?? (givenName === undefined ? datasetNameOf(upload.fileName ?? '') : (old?.name ?? givenName))
+  const target = await deps.intake.watch(chooseTarget(query, upload.fileName, team, deps.store))
+  const { id, old } = target
   const { options_from: from } = query
   const earlier = from === undefined ? old : from === 'none' ? undefined : await findDataset(from, deps)
   const inherited = inheritOptions(earlier, query)
@@ -112,7 +92,7 @@ export async function receiveDataset(
     })
     const created = deps.store.createDataset({
       ...(id === undefined ? {} : { id }),
-      name: avoidDigitName(name ?? '') || `dataset-${sha256.slice(0, 12)}`,
+      name: target.name ?? (await deps.intake.watch(makeUpName(sha256, team, deps))),
       format,
       uri,
       bytes,
@@ -122,8 +102,8 @@ export async function receiveDataset(
       columns,
       reading: reading && { ...reading, ...(sourceSha256 !== sha256 && { sourceSha256 }) },
       fileName: readFileName(request, upload),
-      replace: query.replace,
-      isNameUnique: query.unique_name === true || name === givenName,
+      replace: target.replace,
+      isNameUnique: target.name !== undefined,
       team,
     })
     const dataset = await deps.intake.watch(created)
@@ -159,17 +139,6 @@ function readFileName(
   return name.replaceAll(/\p{C}/gu, '').slice(0, 200) || undefined
 }
 
-/** Undefined stands for the next free id. */
-async function findIdOfName(name: string, deps: ReceiveDeps): Promise<number | undefined> {
-  const scope = scopeOfCaller(deps)
-  const replaced =
-    (await findReplacedId(name, scope)) ?? (await findReplacedId(stripTableExtension(name), scope))
-  if (replaced !== undefined) return replaced
-  // The upload may be the first data under a name that a DAG is going to write.
-  const allotted = await allotDatasetId(name, scope)
-  return (await deps.store.isDatasetWritten(allotted)) ? allotted : undefined
-}
-
 /** Compares a replacement with the present file. New columns break no reader, so they are not reported. */
 async function checkColumns(
   old: DatasetRecord | undefined,
@@ -195,19 +164,6 @@ async function checkColumns(
         column_changes: changes,
         columns: columns.map(({ name, type, nulls }) => ({ name, type, nulls })),
       },
-    },
-  )
-}
-
-/** Saves the sender of a large file the upload; the store checks again when it counts. */
-async function refuseTaken(id: number, store: Store): Promise<void> {
-  const [taken] = await store.findDatasets([id])
-  if (taken === undefined) return
-  throw new AppError(
-    'CONFLICT_DATASET_EXISTS',
-    'a data set with this id exists; pass replace=true (--replace) to replace it',
-    {
-      details: { id, name: taken.name },
     },
   )
 }

@@ -46,7 +46,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     operationId: 'uploadDataset',
     reads: 'in_handler',
     summary:
-      'Uploads a table: CSV, TSV, xlsx, JSON lines, a JSON array or Parquet, optionally compressed with gzip or zip. The response says how it was read.',
+      'Uploads a table: CSV, TSV, xlsx, JSON lines, a JSON array or Parquet, optionally compressed with gzip or zip. A name that your team has gets a new version. The response says how it was read.',
     access: 'editor',
     ownership: 'in_handler',
     audit: {
@@ -213,7 +213,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     answers: { 200: { description: 'The removed data set', schema: removedDatasetSchema } },
     errors: ['NOT_FOUND_DATASET', 'VALIDATION_DATASET_AMBIGUOUS'],
     async handle({ params }, deps) {
-      const { id } = await findDataset(params.id, deps)
+      const { id } = await findDataset(params.id, deps, { isLasting: true })
       await requireOwner([{ kind: 'dataset', name: String(id) }], deps)
       const failing = await findSchedulesReading(id, deps)
       const removed = datasetView(await removeDataset(id, deps))

@@ -146,7 +146,7 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
     async handle({ params: { team }, body }, deps) {
       await deps.accounts.teams.require(team)
       // No team takes precedence, so a name must be unique in the installation.
-      const scope = { store: deps.store, teams: [] }
+      const scope = { store: deps.store, teams: [], isLasting: true }
       // The move itself reports a name that does not exist.
       const findId = (name: string): Promise<string> =>
         resolveDatasetId(name, scope).then(String, (error: unknown) => {

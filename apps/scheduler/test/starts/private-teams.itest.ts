@@ -58,8 +58,9 @@ test('a private team stays private until an admin says otherwise, and the defaul
   await stranger('GET', `runs/${ledgerRun}`)
   await setPrivate(true)
   await site.restart()
-  for (const path of [`runs/${ledgerRun.toUpperCase()}`, 'datasets/salaries.csv', 'datasets/070'])
+  for (const path of [`runs/${ledgerRun.toUpperCase()}`, 'datasets/070'])
     await expect(stranger('GET', path), path).rejects.toThrow(isPrivate)
+  await expect(stranger('GET', 'datasets/salaries.csv')).rejects.toThrow('there is no data set named')
 })
 
 test('a private team is left out of searches, and the pages of others stay full', async () => {
@@ -154,9 +155,12 @@ test("a private team gives nothing to another team's work, even if a member star
     params: { data_id: 7, deployment: uri, ...params },
   })
   const given = (value: string) => ({ parameters: { it: { type: 'string', default: value } } })
+  const byName = dag('spy', { read: read('salaries') })
+  await expect(stranger('POST', 'runs', byName)).rejects.toThrow('there is no data set named')
+  await expect(both('POST', 'runs', byName)).rejects.toThrow(isPrivate)
   for (const by of [stranger, both]) {
     for (const [path, body] of [
-      ['runs', dag('spy', { read: read('salaries') })],
+      ['runs', dag('spy', { read: read(70) })],
       ['runs?draft=true', dag('spy', { read: read('${{ parameters.it }}') }, given('070'))],
       ['runs', dag('spy', { load: load('${{ parameters.it }}') }, given('fraud@champion'))],
       ['runs', dag('spy', { score: score({ model_name: 'fraud', model_version: 1 }) })],

@@ -59,11 +59,11 @@ const send = (
       ...queryOf(Object.fromEntries(Object.entries(options).filter(([option]) => appliesTo(file, option)))),
       // As one object: names may hold a colon.
       ...(Object.keys(rename).length > 0 && { rename }),
+      keep_columns: keepsColumns,
       // The dialog shows the earlier options, so one that was cleared there must not come back.
       ...(replaces !== undefined && {
         id: replaces.id,
         replace: true,
-        keep_columns: keepsColumns,
         options_from: 'none',
       }),
       ...(/\.parquet$/i.test(file.name) && { format: 'parquet' }),
@@ -106,3 +106,14 @@ export const renamed = (
           name !== '' && name !== column && (header.length === 0 || header.includes(column)),
       ),
   )
+
+/** Others may read a data set with the name of the file, so a model's sample never replaces one. */
+export async function uploadSample(file: File): Promise<DatasetView> {
+  const name = nameOfFile(file)
+  try {
+    return await api.uploadDataset(file, { name, unique_name: true })
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.code !== 'CONFLICT_DATASET_EXISTS') throw error
+    return api.uploadDataset(file, { name: `${name.slice(0, 180)}-${Date.now()}`, unique_name: true })
+  }
+}

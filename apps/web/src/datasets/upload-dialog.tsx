@@ -125,8 +125,9 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
       await navigate({ to: '/datasets/$dataset', params: { dataset: String(made.id) } })
     } catch (cause) {
       if (cause instanceof ApiError && cause.code === 'CONFLICT_DATASET_COLUMNS') {
+        const old = replaces ?? (await api.getDataset(Number(cause.details['id'])).catch(() => null))
         const [before, after] = [
-          replaces?.columns ?? [],
+          old?.columns ?? [],
           (cause.details['columns'] ?? []) as DatasetView['columns'],
         ]
         const changes = cause.details['column_changes'] as ColumnChangesView
@@ -202,7 +203,14 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
         {warning !== null && (
           <ColumnChanges {...warning} onChange={(next) => setWarning({ ...warning, renames: next })} />
         )}
-        {file !== null && <TextField label={common('column.name')} value={name} onChange={setName} />}
+        {file !== null && (
+          <TextField
+            label={common('column.name')}
+            hint={replaces === undefined ? t('upload.nameMeaning') : undefined}
+            value={name}
+            onChange={setName}
+          />
+        )}
         {workbook.isLoading && <Progress label={t('upload.opening')} share={null} />}
         {sheet !== undefined && (
           <SheetChoice

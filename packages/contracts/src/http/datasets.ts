@@ -175,8 +175,12 @@ export const uploadQuerySchema = z.strictObject({
     .preprocess((value) => (Number.isNaN(Number(value)) ? value : Number(value)), datasetReferenceSchema)
     .refine((id) => !/[/\\]/.test(String(id)), 'expected a name or an id, not a path')
     .optional()
-    .describe('Name or id of the data set to create or replace. Default: a new one with the next free id.'),
-  name: textSchema(200).optional().describe("Default: the file's name, else `dataset-<id>`."),
+    .describe('Id of the data set to create or replace. Default: the name decides.'),
+  name: textSchema(200)
+    .optional()
+    .describe(
+      "If your team has a data set of this name, the upload is its new version. Default: the file's name, else `dataset-<hash>`.",
+    ),
   rename: repeated
     .optional()
     .describe('`old:new`, repeated for more columns; or one JSON object for names that hold a colon.'),
@@ -192,10 +196,10 @@ export const uploadQuerySchema = z.strictObject({
     ),
   replace: flagSchema
     .default(false)
-    .describe('True: replace the data set that `id` names. Existing runs keep the old data.'),
+    .describe('True: replace the data set with this `id`. Existing runs keep the old data.'),
   unique_name: flagSchema
     .default(false)
-    .describe('True: refuse to create a data set under a name that your team already has.'),
+    .describe('True: refuse a name that your team already has, instead of adding a version.'),
   keep_columns: flagSchema
     .default(false)
     .describe(

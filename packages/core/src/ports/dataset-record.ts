@@ -23,7 +23,11 @@ export interface DatasetRecord {
   readonly createdAt: Instant
 }
 
-export type NamedDataset = Pick<DatasetRecord, 'id' | 'name' | 'createdAt'> & { readonly team: string }
+export type NamedDataset = Pick<DatasetRecord, 'id' | 'name' | 'createdAt'> & {
+  readonly team: string
+  /** When it got its first file; 0 if that is no longer on record. */
+  readonly firstFileAt: Instant
+}
 
 /** A record of one upload or write. The file itself is deleted once nothing uses it. */
 export type DatasetFile = Pick<DatasetRecord, 'name' | 'bytes' | 'rows' | 'createdAt'>

@@ -386,7 +386,7 @@ export interface Store
       readonly id?: number
       readonly replace: boolean
       readonly fileName?: string | undefined
-      /** Without `id`: CONFLICT_DATASET_EXISTS if the team has a data set of this name. */
+      /** Without `id`: the team's data set of this name counts as the taken one. */
       readonly isNameUnique?: boolean
       /** The owner of a new one. One that is replaced must have it too: AUTH_FORBIDDEN. */
       readonly team?: string | undefined

@@ -3,6 +3,7 @@ import datetime
 import pytest
 
 from celeriac import CeleriacError, Client
+from celeriac.sdk.errors import ApiError
 from celeriac.sdk.transport import Transport
 
 
@@ -55,3 +56,20 @@ def test_a_replacement_warns_of_lost_columns_and_names_their_readers(monkeypatch
         "warning: the column age disappears; the column fee changes from integer to string; "
         "DAGs that read the data set: renew\n"
     )
+
+
+def test_the_file_of_a_training_never_replaces_a_data_set(tmp_path, monkeypatch):
+    stored = {"members": "an upload"}
+
+    def send(_self, _method, path, body, query=None, **_):
+        if path != "datasets":
+            return {"run_id": "r", "task_id": "r", "warnings": []}
+        if query["name"] in stored and query.get("unique_name"):
+            raise ApiError(409, {"code": "CONFLICT_DATASET_EXISTS"})
+        stored[query["name"]] = body.read()
+        return {"id": len(stored), "name": query["name"], "rows": 1, "columns": []}
+
+    monkeypatch.setattr(Transport, "send", send)
+    (tmp_path / "members.csv").write_text("fee\n1\n")
+    Client("http://127.0.0.1:1", token="t").train("kmeans", str(tmp_path / "members.csv"))
+    assert list(stored.values()) == ["an upload", b"fee\n1\n"]

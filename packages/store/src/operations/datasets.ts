@@ -43,8 +43,18 @@ const storeDataset: Operation<'createDataset'> = async (database, dataset) => {
   }
   if (id === undefined && isNameUnique)
     return database.transaction(async (db) => {
-      await claimName(db, rest.name, rest.team ?? defaultTeam)
-      return insertUnderNextId(db, values)
+      const taken = await lockName(db, rest.name, rest.team ?? defaultTeam)
+      if (taken === undefined) return insertUnderNextId(db, values)
+      if (!replace)
+        throw new AppError('CONFLICT_DATASET_EXISTS', 'a data set with this name already exists', {
+          details: { id: taken, name: rest.name },
+        })
+      const [replaced] = await db
+        .update(datasets)
+        .set(values)
+        .where(eq(datasets.id, taken))
+        .returning(datasetColumns)
+      return replaced ?? insertUnderNextId(db, values)
     })
   if (id === undefined) return database.query((db) => insertUnderNextId(db, values))
   const [stored] = await database.query((db) =>
@@ -102,18 +112,15 @@ export const listDatasetFiles: Operation<'listDatasetFiles'> = (database, id) =>
   )
 }
 
-/** Names need not be unique, so a lock stands in for a constraint until the transaction ends. */
-async function claimName(db: Queryable, name: string, team: string): Promise<void> {
+/** Returns the id that has the name. Stored data sets may share one, so a lock stands in for a constraint. */
+async function lockName(db: Queryable, name: string, team: string): Promise<number | undefined> {
   await db.execute(sql`select pg_advisory_xact_lock(hashtext('celeriac.dataset_names'), hashtext(${name}))`)
   const [taken] = await db
     .select({ id: datasets.id })
     .from(datasets)
     .where(and(eq(datasets.name, name), eq(datasets.team, team)))
     .limit(1)
-  if (taken !== undefined)
-    throw new AppError('CONFLICT_DATASET_EXISTS', 'a data set with this name already exists', {
-      details: { id: taken.id, name },
-    })
+  return taken?.id
 }
 
 type Row = PgInsertValue<typeof datasets>
@@ -138,6 +145,12 @@ export const findDatasets: Operation<'findDatasets'> = async (database, ids) => 
   )
 }
 
+/** `record_dataset_file` keeps 20 files, so a full list may have lost the first one. */
+const firstFileAt = sql<number>`(
+  select case when count(*) between 1 and 19 then extract(epoch from min(f.created_at)) * 1000 else 0 end
+  from dataset_files f where f.dataset_id = datasets.id
+)`.mapWith(Number)
+
 /** Names have no index, so this reads the table. */
 export const findNamedDatasets: Operation<'findNamedDatasets'> = (database, name) =>
   database.query((db) =>
@@ -147,6 +160,7 @@ export const findNamedDatasets: Operation<'findNamedDatasets'> = (database, name
         name: datasets.name,
         team: datasets.team,
         createdAt: datasetColumns.createdAt,
+        firstFileAt,
       })
       .from(datasets)
       .where(sql`starts_with(${datasets.name} || '.', ${storable(`${name}.`)})`)

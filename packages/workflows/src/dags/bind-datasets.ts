@@ -1,4 +1,4 @@
-/** Binds the data set names of a document to ids once, so that no later upload can redirect the registered DAG. */
+/** Binds the data set names of a document to ids once. An upload to a name adds a version under the same id. */
 import { datasetNameOf, type ProblemView } from '@celeriac/contracts'
 import {
   isLateTemplate,
@@ -44,7 +44,7 @@ export async function resolveDocumentNames(
   const uses = listFixedUses(plan, deps.algorithms)
   const followsName = namesDataset(schedule?.spec)
   if (uses.length === 0 && !followsName) return { plan, schedule, problems: [] }
-  const scope = { ...(await findDagScope(name, deps)), planned: new Set(planned) }
+  const scope = { ...(await findDagScope(name, deps)), planned: new Set(planned), isLasting: true }
   const { bindings, problems } = await resolveNameUses(uses, scope)
   let bound = null
   try {

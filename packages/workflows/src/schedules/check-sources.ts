@@ -39,7 +39,9 @@ export async function resolveSourceNames<Spec extends When>(spec: Spec, scope: N
   const sources = new Map<string, EventSource>()
   for (const given of listSources(spec)) {
     const source =
-      'dataset' in given ? { ...given, dataset: await resolveDatasetId(given.dataset, scope) } : given
+      'dataset' in given
+        ? { ...given, dataset: await resolveDatasetId(given.dataset, { ...scope, isLasting: true }) }
+        : given
     sources.set(sourceKey(source), source)
   }
   return { ...spec, after: [...sources.values()] }

@@ -1,4 +1,3 @@
-import type { Client } from '@celeriac/client'
 import { describeColumnChanges, type DatasetView } from '@celeriac/contracts/http'
 import { datasetSourceFormats } from '@celeriac/core'
 import { Option } from 'commander'
@@ -7,7 +6,7 @@ import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { printJson, printResult, type AddCommands, type RemoteFlags } from '../../cli.ts'
-import { aboutFile, toFault, usageFault } from '../../cli-fault.ts'
+import { aboutFile, usageFault } from '../../cli-fault.ts'
 import { connect, loadTeam } from '../../client/connect.ts'
 import { creditDefaultCsv } from '../../datasets/credit-default.ts'
 import { provideCreditDefault } from '../../datasets/provide-credit-default.ts'
@@ -39,23 +38,21 @@ export const datasetCommands: AddCommands = (program, { io }) => {
 
   const add = defineClientCommand(datasets, 'add', { json: 'dataset' })
     .description('upload CSV, TSV, xlsx, JSON or Parquet, optionally compressed with gzip or zip')
-    .commonOptions('--name', '--id', '--replace', '--delimiter', '--encoding', '--null-tokens', '--sheet')
+    .commonOptions('--name', '--delimiter', '--encoding', '--null-tokens', '--sheet')
     .examples('celeriac datasets add credit.csv --rename default.payment.next.month:next_month')
     .argument('<file>')
-    .option(
-      '--id <dataset>',
-      'name or id of the data set to create or replace (default: a new one)',
-      (text) => (Number.isNaN(Number(text)) ? text : wholeNumber(text)),
+    .option('--id <dataset>', 'id of the data set to create or replace (default: the name decides)', (text) =>
+      Number.isNaN(Number(text)) ? text : wholeNumber(text),
     )
     .option(
       '--name <name>',
-      'name that documents and commands use (default: the name in --id, else the file name)',
+      'name of the data set; if your team has it, the file is its new version (default: the file name)',
     )
     .option('--rename <old:new>', 'rename a column for all operators; repeatable', collect)
     .addOption(
       new Option('--format <format>', 'default: detected from the first bytes').choices(datasetSourceFormats),
     )
-    .option('--replace', 'replace the data set that --id names; earlier runs keep the old data')
+    .option('--replace', 'replace the data set with this --id; earlier runs keep the old data')
     .option(
       '--options-from <dataset>',
       'inherit the reading options of this data set, or none (default: the replaced one)',
@@ -63,21 +60,16 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .option('--keep-columns', 'refuse a replacement that removes a column or changes its type')
     .action(async (file: string, flags: UploadFlags & RemoteFlags) => {
       const client = await connect(flags)
-      const mayRename = flags.replace === true && flags.name === undefined && flags.json !== true
-      // The upload reports any fault, and its id may be new.
-      const earlier =
-        mayRename && typeof flags.id === 'number' ? await client.getDataset(flags.id).catch(() => null) : null
-      const dataset = await aboutFile(file, uploadDataset(client, file, flags, io))
+      // A new file keeps the name of its data set. The upload reports any fault, and its id may be new.
+      const isReplacing = flags.replace === true && flags.name === undefined && typeof flags.id === 'number'
+      const earlier = isReplacing ? await client.getDataset(flags.id).catch(() => null) : null
+      const upload = { ...flags, ...(earlier !== null && { name: earlier.name }) }
+      const dataset = await aboutFile(file, uploadDataset(client, file, upload, io))
       if (flags.json === true) printJson(io, dataset)
       else {
         io.out(datasetTable([dataset], io))
-        const clash = await findNameClash(client, dataset)
-        const name = typeof flags.id !== 'number' && clash === null ? dataset.name : undefined
+        const name = typeof flags.id === 'number' ? undefined : dataset.name
         for (const line of [...inheritanceLines(dataset), ...readingLines(dataset, io, name)]) io.err(line)
-        if (clash !== null)
-          io.err(`warning: ${oneLine(clash)}. To update a data set, pass --id and --replace`)
-        if (earlier !== null && earlier.name !== dataset.name)
-          io.err(`warning: the data set was named "${oneLine(earlier.name)}"; pass --name to keep a name`)
         if (dataset.column_changes)
           io.err(`warning: ${oneLine(describeColumnChanges(dataset.column_changes))}`)
       }
@@ -182,12 +174,6 @@ export const datasetCommands: AddCommands = (program, { io }) => {
         throw usageFault('--json needs --out, because the table is written to standard output otherwise')
       await generate(flags, io)
     })
-}
-
-/** The upload has succeeded, so no other fault of this look-up may fail the command. */
-async function findNameClash(client: Client, { name }: DatasetView): Promise<string | null> {
-  const fault = await client.getDataset(name).then(() => null, toFault)
-  return fault?.code === 'VALIDATION_DATASET_AMBIGUOUS' ? fault.message : null
 }
 
 function requireKind(kind: string): void {

@@ -3,10 +3,9 @@ import type { Command } from 'commander'
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Cli, RemoteFlags } from '../../cli.ts'
-import { aboutFile } from '../../cli-fault.ts'
 import { withPlatform } from '../../client/with-platform.ts'
 import { openModelFile } from '../../client/model-file.ts'
-import { uploadDataset } from '../../datasets/upload-dataset.ts'
+import { provideFile } from '../../datasets/provide-file.ts'
 import { defineClientCommand } from '../../define-command.ts'
 import type { Io } from '../../io.ts'
 import { uploadProgress } from '../../output/upload-progress.ts'
@@ -107,5 +106,5 @@ async function sampleId(client: Client, sample: string | undefined, io: Io): Pro
   if (sample === undefined || /^\d+$/.test(sample)) return sample
   // A missing path is reported as a missing file.
   if (!existsSync(sample) && !/[./]/.test(sample)) return sample
-  return String((await aboutFile(sample, uploadDataset(client, sample, {}, io))).id)
+  return String((await provideFile(client, sample, { json: true }, io)).id)
 }

@@ -2,12 +2,11 @@ import type { QueryOf } from '@celeriac/client'
 import { FileUp, X } from 'lucide-react'
 import { FileTrigger } from 'react-aria-components'
 import { useTranslation } from 'react-i18next'
-import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { useSession } from '../../api/session.ts'
 import { DatasetSelect, useDataset } from '../../datasets/dataset-select.tsx'
 import type { FieldFaults } from '../../training/field-faults.ts'
-import { fileTypes, nameOfFile } from '../../datasets/upload-dataset.ts'
+import { fileTypes, uploadSample } from '../../datasets/upload-dataset.ts'
 import { Button, IconButton } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
@@ -73,7 +72,7 @@ export function SampleOptions(props: OptionsProps) {
   const { data: dataset } = useDataset(id)
   const choose = (sample: number | ''): void =>
     change({ sample: String(sample), ...(sample === '' && { expect: '', tolerance: '' }) })
-  const upload = useChange((file: File) => api.uploadDataset(file, { name: nameOfFile(file) }), 'datasets')
+  const upload = useChange(uploadSample, 'datasets')
   const send = (file: File | null | undefined): void => {
     if (file) upload.mutate(file, { onSuccess: (made) => choose(made.id) })
   }

@@ -15,7 +15,7 @@ from .approvals import Approval, list_approvals
 from .dags import Events, write_events
 from .display import notify
 from .documents import read_document
-from .errors import CeleriacError, Json
+from .errors import ApiError, CeleriacError, Json
 from .estimators import export_estimator
 from .expressions import omit_none, to_json
 from .frames import Dataset
@@ -59,8 +59,9 @@ class Client(PeriodMethods):
         index: bool = True,
         **options: Any,
     ) -> Dataset:
-        """Uploads a DataFrame or a file as a data set. `options` are those of the HTTP API, such as `id` and `replace`.
+        """Uploads a DataFrame or a file as a data set. `options` are those of the HTTP API, such as `null_tokens`.
 
+        If your team has a data set of this name, the upload is its new version.
         The index becomes a column, unless it is unnamed and holds integers, or `index` is false.
         """
         file: IO[bytes]
@@ -283,7 +284,7 @@ class Client(PeriodMethods):
         with tempfile.TemporaryFile() as file:
             query, rows = export_estimator(estimator, file, sample, options, requirements)
             if rows is not None:
-                query["sample"] = self.upload(rows, f"{name} sample", index=False).id
+                query["sample"] = self._upload_copy(rows, f"{name} sample", index=False).id
             path = route("models", name, "versions")
             task = self._transport.send("POST", path, file, query={**query, "alias": alias}, key=_create_key())
         return Run(self._transport, task["run_id"]).wait(progress=progress).model
@@ -297,7 +298,18 @@ class Client(PeriodMethods):
     def _find_dataset_id(self, data: pd.DataFrame | Dataset | int | str) -> int:
         if isinstance(data, str) and not Path(data).is_file():
             return self.dataset(data).id
+        if isinstance(data, str | os.PathLike):
+            return self._upload_copy(data, Path(data).stem).id
         return data if isinstance(data, int) else (data if isinstance(data, Dataset) else self.upload(data)).id
+
+    def _upload_copy(self, data: pd.DataFrame | str | os.PathLike[str], name: str, *, index: bool = True) -> Dataset:
+        """Uploads the input of one run. Others may read a data set of that name, so it is never replaced."""
+        try:
+            return self.upload(data, name, index=index, unique_name=True)
+        except ApiError as error:
+            if error.code != "CONFLICT_DATASET_EXISTS":
+                raise
+        return self.upload(data, f"{name[:190]}-{os.urandom(4).hex()}", index=index, unique_name=True)
 
 
 def _report_replacement(view: Json) -> None:
