@@ -19,6 +19,7 @@ let output = ''
 /** A scheduler of ours and, as the only worker, Python Celery as it comes from PyPI with our package installed. */
 beforeAll(async () => {
   platform = await (await Platform.create('distributed')).start({ schedulers: 1, workers: 0 })
+  await cancelQueuedRun()
   const queue = platform.topology.executorQueue('local')
   worker = spawn(
     python,
@@ -44,6 +45,25 @@ beforeAll(async () => {
   for (const stream of [worker.stdout, worker.stderr])
     stream?.setEncoding('utf8').on('data', (text: string) => (output += text))
   await vi.waitFor(() => expect(output).toContain('ready.'), { timeout: 180_000, interval: 200 })
+})
+
+/** A scheduler that is started afterwards has heard no broadcast. */
+async function cancelQueuedRun(): Promise<void> {
+  const { api } = platform
+  const nap = { algo_name: 'algo_local_test_sleep', params: { seconds: 0, lines: 0 } }
+  const { id } = await api.submit(JSON.stringify({ dag: { operator_details: { nap } } }))
+  await vi.waitFor(async () => expect((await api.run(id)).operators[0]?.state).toBe('queued'), {
+    timeout: 60_000,
+  })
+  await api.json('POST', `/api/v1/runs/${id}/cancel`)
+  await api.waitFor(id, ['cancelled'])
+  await platform.schedulers.pop()?.process.stop()
+  await platform.startScheduler()
+}
+
+test('a stock Celery worker discards the operator of a run that was cancelled before it started', async () => {
+  await expect.poll(() => output, { timeout: 60_000 }).toMatch(/Discarding revoked task|succeeded in/)
+  expect(output).not.toContain('succeeded in')
 })
 
 afterAll(async () => {

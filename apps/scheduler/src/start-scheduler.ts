@@ -293,14 +293,20 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       ? [{ name: 'task-broker', start: () => taskBroker.start(), stop: () => taskBroker.stop() }]
       : []),
     recorder,
+    new RevocationKeeper({
+      ...recording,
+      history,
+      onRevoked: async (revocation) => {
+        if (history !== null) await endRevokedOperators(revocation, { history, engine })
+      },
+    }),
+    // Stock Celery workers of operators ask on the engine's broker.
+    ...(hasTaskBroker && broker.isDurable
+      ? [new RevocationKeeper({ ...recording, taskBroker: broker, history: null })]
+      : []),
     ...(history === null
       ? []
       : [
-          new RevocationKeeper({
-            ...recording,
-            history,
-            onRevoked: (revocation) => endRevokedOperators(revocation, { history, engine }),
-          }),
           new RunningWatch({ ...recording, history, store, site: fleetView.taskSite, clock: systemClock }),
           new LostCalls({ ...recording, history, store, site: fleetView.taskSite, clock: systemClock }),
           new UnansweredOperators({ ...recording, history, engine }),

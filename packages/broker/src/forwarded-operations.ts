@@ -20,6 +20,7 @@ export const forwardedOperations = (target: () => Broker): Operations => ({
   isHeld: async (queue) => target().isHeld?.(queue),
   peekHeaders: async (queue) => target().peekHeaders?.(queue),
   findMessages: async (search) => target().findMessages?.(search),
+  readAll: async (queue, read) => target().readAll?.(queue, read),
   withdraw: (ids) => target().withdraw?.(ids),
   findLongestDelayMs: async () => target().findLongestDelayMs?.(),
   endDelay: async (queue, correlationId) => target().endDelay?.(queue, correlationId),

@@ -72,6 +72,13 @@ export class WorkerSurvey {
     return this.#merge()
   }
 
+  /** Tells whether one of Celery's own workers is known to consume the queue. */
+  hasStockWorker(queue: string): boolean {
+    return this.listKnown().some(
+      ({ name, alive, queues }) => alive && this.hasSurveyed(name) && queues.includes(queue),
+    )
+  }
+
   /** Tells whether this is a Python worker that has answered. */
   hasSurveyed(name: string): boolean {
     return this.#answers.has(name)

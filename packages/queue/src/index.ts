@@ -141,6 +141,8 @@ export {
 export { ControlRequests, type Replies, type RequestOptions } from './control/control-requests.ts'
 export { declareMarker, pauseMarker, QueueHandle, type QueueCounts } from './control/queue-handle.ts'
 export * from './control/inspect-replies.ts'
+export type { RevokedFilter } from './revocation/call-filter.ts'
+export { RevocationLog } from './revocation/revocation-log.ts'
 export type { Inspect } from './control/inspect.ts'
 export {
   celeryEventSchemas,

@@ -7,13 +7,13 @@ import {
   type ControlMessage,
 } from '@celeriac/celery'
 import { isAppError, type Delivery, type Instant } from '@celeriac/core'
-import { decodeControlReply, encodeControlRequest } from '@celeriac/queue'
+import { decodeControlReply, encodeControlRequest, RevocationLog } from '@celeriac/queue'
 import { every, newId, RecentMap, type Service } from '@celeriac/runtime'
 import { RevocationSender, type RevocationSenderDeps } from './revocation-sender.ts'
 import type { Revocation } from './revoked-operators.ts'
 import { StoredRevocations, type StoredRevocationsDeps } from './stored-revocations.ts'
 
-export interface RevocationKeeperDeps extends RevocationSenderDeps, StoredRevocationsDeps {
+export interface RevocationKeeperDeps extends RevocationSenderDeps, Omit<StoredRevocationsDeps, 'log'> {
   /** Gets every revocation that is broadcast to all workers, and the stored ones at each check. */
   readonly onRevoked?: (revocation: Revocation) => Promise<void>
 }
@@ -48,7 +48,8 @@ export class RevocationKeeper implements Service {
 
   constructor(deps: RevocationKeeperDeps) {
     this.#deps = deps
-    this.#stored = new StoredRevocations(deps)
+    const log = new RevocationLog(deps.taskBroker, deps.topology.prefix, deps.clock)
+    this.#stored = new StoredRevocations({ ...deps, log })
     this.#sender = new RevocationSender(deps, this.#stored)
     const { taskBroker, topology, name } = deps
     const listen =

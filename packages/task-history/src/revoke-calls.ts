@@ -1,7 +1,8 @@
-/** A revocation is stored, then broadcast. `RevocationKeeper` repeats it for the workers that missed the broadcast. */
+/** A revocation is stored in the history and the broker, then broadcast. `RevocationKeeper` repeats it for the workers that missed the broadcast. */
+import { defined } from '@celeriac/celery'
 import type { RevokeTaskCallsBody, TaskCallChangesView, TaskCallOutcomeView } from '@celeriac/contracts'
 import { AppError, presumedEndReasons, type CallState, type RecordedCall } from '@celeriac/core'
-import { encodeControlRequest } from '@celeriac/queue'
+import { encodeControlRequest, RevocationLog } from '@celeriac/queue'
 import { unfinishedStates } from '@celeriac/queue/failures'
 import {
   findStoredEnds,
@@ -12,11 +13,15 @@ import {
   type CallDeps,
 } from './call-selection.ts'
 import { findOperatorRuns } from './operator-calls.ts'
+import { planUnrecorded } from './unrecorded-calls.ts'
 
 const operatorFails =
   'it is an operator of a DAG run, which retries it or counts it as failed; stop the run with celeriac cancel'
 
-/** @throws AppError BROKER_UNAVAILABLE */
+/** The history keeps the revocation of a call that waits for even longer. */
+const loggedMs = 90 * 86_400_000
+
+/** @throws AppError BROKER_UNAVAILABLE, CONFLICT_HISTORY_INCOMPLETE */
 export async function revokeCalls(
   request: RevokeTaskCallsBody,
   deps: CallDeps,
@@ -27,8 +32,10 @@ export async function revokeCalls(
   const retries = await findRetries(request.filter === undefined ? given : [], deps)
   const ids = [...new Set([...given, ...retries.values()])]
   const unknown: string[] = []
+  const recorded: RecordedCall[] = []
   const decided = await mapInBatches(ids, async (batch) => {
     const calls = new Map((await history.findCalls(batch)).map((call) => [call.taskId, call]))
+    recorded.push(...calls.values())
     const ends = await findStoredEnds(batch, deps)
     unknown.push(...batch.filter((id) => !calls.has(id) && !ends.has(id)))
     const runs = await findOperatorRuns(calls.values(), deps)
@@ -42,24 +49,38 @@ export async function revokeCalls(
   })
   const items = decided.slice(0, given.length).map((item) => answerByRetry(item, retries, decided))
   const revoked = decided.flatMap(({ id, outcome }) => (outcome === 'revoked' ? [id] : []))
-  if (isDryRun || revoked.length === 0) return { ...page, items }
+  const filters =
+    request.filter && page.until ? await planUnrecorded(request.filter, page.until, recorded, deps) : []
+  const answer = { ...page, items, ...(filters.length > 0 && { covers_unrecorded: true }) }
+  if (isDryRun || revoked.length + filters.length === 0) return answer
 
   const broker = requireTaskBroker(deps)
   // A revocation is stored with its call. Any later report takes precedence over this placeholder.
   const at = deps.clock.now()
   await history.recordCalls(unknown.map((taskId) => ({ taskId, source: 'event', state: 'waiting', at })))
   await history.revokeCalls(revoked)
+  // Later pages repeat the filter, which the log then keeps once.
+  const revocations = revoked.map((id) => ({ id, at, isReplaced: false, expiresAt: at + loggedMs }))
+  const isLogged = await new RevocationLog(broker, deps.topology.prefix, deps.clock)
+    .add({ revocations, filters })
+    .then(
+      () => true,
+      () => false,
+    )
   const command = {
     method: 'revoke',
-    arguments: { task_id: revoked, terminate, signal: 'SIGTERM' },
+    arguments: {
+      task_id: revoked,
+      terminate,
+      signal: 'SIGTERM',
+      celeriac_stored: isLogged,
+      celeriac_filters: filters.map(defined),
+    },
     clock: 0,
   }
   const [outcome] = await broker.publish([encodeControlRequest(deps.topology.controlExchange, command)])
-  if (outcome === 'confirmed') return { ...page, items }
-  throw new AppError(
-    'BROKER_UNAVAILABLE',
-    'the revocation is stored, but workers may not have received it; repeat the request',
-  )
+  if (outcome === 'confirmed' && isLogged) return answer
+  throw new AppError('BROKER_UNAVAILABLE', 'some workers may not learn of the revocation; repeat the request')
 }
 
 /** Maps each of these calls that was retried, and each of their retries that was, to the id of its retry. */

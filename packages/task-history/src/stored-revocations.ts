@@ -1,8 +1,10 @@
 import type { Clock, TaskHistoryStore } from '@celeriac/core'
+import type { RevocationLog } from '@celeriac/queue'
 import { RecentMap, within, type Logger } from '@celeriac/runtime'
 
 export interface StoredRevocationsDeps {
-  readonly history: Pick<TaskHistoryStore, 'listRevocations'>
+  readonly history: Pick<TaskHistoryStore, 'listRevocations'> | null
+  readonly log: Pick<RevocationLog, 'read'>
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -73,10 +75,21 @@ export class StoredRevocations {
     await within(maxReadMs, this.#reading, this.#deps.clock)
   }
 
+  /** Lists the newest first. Celery's workers cannot read the broker's log, so they get its cancelled operators too. */
+  async #list(): Promise<readonly string[]> {
+    const { history, log } = this.#deps
+    const [calls = [], { revocations }] = await Promise.all([
+      history?.listRevocations(maxRevocations),
+      log.read(),
+    ])
+    const attempts = revocations.flatMap(({ id, isAttempt }) => (isAttempt ? id : [])).toReversed()
+    return [...calls, ...attempts].slice(0, maxRevocations)
+  }
+
   async #read(): Promise<'fresh' | 'failed'> {
     this.#isReadQueued = false
     try {
-      const ids = await this.#deps.history.listRevocations(maxRevocations)
+      const ids = await this.#list()
       const version = ++this.version
       this.#versions = new Map(ids.toReversed().map((id) => [id, this.#versions.get(id) ?? version]))
       this.#newest = [...this.#versions.values()].reduce((a, b) => Math.max(a, b), 0)

@@ -155,7 +155,7 @@ const listedOutcomes = 20
 
 /** Lists the first calls, and counts the others. Each message is printed whole, once, because it names the next step. */
 export function* outcomeLines(
-  { items, dry_run: isDryRun, matched }: TaskCallChangesView,
+  { items, dry_run: isDryRun, matched, covers_unrecorded: coversUnrecorded }: TaskCallChangesView,
   verb: string,
   io: Io,
 ): Generator<string> {
@@ -185,6 +185,8 @@ export function* outcomeLines(
   }
   yield ''
   for (const [text, count] of totals) yield `${count} ${legible(text)}`
+  if (coversUnrecorded === true)
+    yield `matching calls that the history has not recorded ${isDryRun ? 'would be' : 'are'} revoked too`
   if (isDryRun && (matched ?? 0) > items.length)
     yield `${matched} calls match; the newest ${items.length} were checked`
 }

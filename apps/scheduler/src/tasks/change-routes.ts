@@ -31,6 +31,9 @@ export interface CallChangeDeps extends CallDeps {
 const callsRevoked = { action: 'task.revoke', text: 'calls of plain tasks were revoked' }
 const auditedIds = 20
 
+const storesFilter = (answer: TaskCallChangesView): boolean =>
+  answer.covers_unrecorded === true && !answer.dry_run
+
 function auditChanges(action: Pick<AuditSpec, 'action' | 'text'>): Required<AuditSpec> {
   const changedIds = (answer: object): string[] => {
     const { items, dry_run: isDryRun } = answer as TaskCallChangesView
@@ -40,7 +43,7 @@ function auditChanges(action: Pick<AuditSpec, 'action' | 'text'>): Required<Audi
   }
   return {
     ...action,
-    isChange: (answer) => changedIds(answer).length > 0,
+    isChange: (answer) => changedIds(answer).length > 0 || storesFilter(answer as TaskCallChangesView),
     target: (_params, answer) => (changedIds(answer).length === 1 ? changedIds(answer)[0] : null),
     details: (answer) => ({
       calls: changedIds(answer).length,
@@ -76,13 +79,13 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
     operationId: 'revokeTaskCalls',
     reads: 'filtered',
     summary: 'Revokes calls by id or by filter, also for workers that start later. Safe to repeat.',
-    description: `An id need not be in the history. By default, a filter selects unfinished calls. ${paging}`,
+    description: `An id need not be in the history. By default, a filter selects unfinished calls, also those that the history did not sample. ${paging}`,
     access: 'editor',
     ownership: 'in_handler',
     audit: auditChanges(callsRevoked),
     body: jsonBody(revokeTaskCallsBodySchema),
     answers: changes,
-    errors: ['CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
+    errors: ['CONFLICT_HISTORY_OFF', 'CONFLICT_HISTORY_INCOMPLETE', 'BROKER_UNAVAILABLE'],
     handle: (input, deps) => changeCalls('revoke', revokeCalls, input, deps),
   }),
   defineRoute('GET /api/v1/task-changes', {

@@ -106,7 +106,7 @@ test('the task routes find a call that only the history knows, and cancel revoke
   expect((await post('tasks/waits/cancel')).state).toBe('REVOKED')
   await expect
     .poll(() => commands)
-    .toContainEqual({ task_id: ['waits'], terminate: false, signal: 'SIGTERM' })
+    .toContainEqual(expect.objectContaining({ task_id: ['waits'], terminate: false, signal: 'SIGTERM' }))
 })
 
 test('concurrent and repeated requests retry a call once, and link the two calls', async () => {
@@ -183,7 +183,9 @@ test('a revocation is stored and broadcast, also for an unknown id, until a work
   expect(items.map(({ outcome }) => outcome)).toEqual(['unchanged', 'revoked', 'revoked'])
   await expect
     .poll(() => commands)
-    .toContainEqual({ task_id: ['runs', 'unknown'], terminate: true, signal: 'SIGTERM' })
+    .toContainEqual(
+      expect.objectContaining({ task_id: ['runs', 'unknown'], terminate: true, signal: 'SIGTERM' }),
+    )
   expect(await history.listRevocations(10)).toEqual(expect.arrayContaining(['runs', 'unknown']))
   await record(failure('unknown', 'stop', { state: 'revoked', at: Date.now() }))
   expect(await history.listRevocations(10)).not.toContain('unknown')

@@ -48,6 +48,7 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
   })
   const items = preview.data?.items ?? []
   const matched = preview.data?.matched ?? 0
+  const coversUnrecorded = preview.data?.covers_unrecorded === true
   const isPartlyChecked = matched > items.length
   const count = isPartlyChecked ? matched : items.filter(isChanged).length
 
@@ -111,7 +112,7 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
       confirm={{
         children: t(`${action}.${isPartlyChecked ? 'upTo' : 'confirm'}`, { count, number: number(count) }),
         look: action === 'revoke' ? 'danger' : 'main',
-        isDisabled: count === 0 || preview.isFetching,
+        isDisabled: (count === 0 && !coversUnrecorded) || preview.isFetching,
         onPress() {
           if (!isSent.current) work.mutate()
           isSent.current = true
@@ -123,7 +124,8 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
         {preview.data !== undefined && 'filter' in change && (
           <p role="status">
             <strong>{t(`${action}.matched`, { count: matched, number: number(matched) })}</strong>{' '}
-            {isPartlyChecked && t('change.partlyChecked', { number: number(items.length) })}
+            {isPartlyChecked && t('change.partlyChecked', { number: number(items.length) })}{' '}
+            {coversUnrecorded && t('revoke.unrecorded')}
           </p>
         )}
         <p>{t(`${action}.meaning`)}</p>

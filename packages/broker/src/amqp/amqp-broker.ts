@@ -22,6 +22,7 @@ import {
   type PrivateQueueOptions,
   type PublishOutcome,
   type QueueDepth,
+  type ReadBodies,
   type RetryPolicy,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
@@ -34,6 +35,7 @@ import { declareAll } from './declare-topology.ts'
 import { pause } from './pause.ts'
 import { Publisher } from './publisher.ts'
 import { deleteQueue, purgeQueue, readDepths } from './queue-operations.ts'
+import { readAll } from './read-all.ts'
 import { replicateQueue, type ReplicatedQueue } from './replicate-queue.ts'
 import type { Session } from './session.ts'
 import { Subscription } from './subscription.ts'
@@ -225,6 +227,10 @@ class AmqpBroker implements RabbitBroker {
 
   async depths(queues: readonly string[]): Promise<readonly QueueDepth[]> {
     return readDepths(this.#openSession(), queues)
+  }
+
+  async readAll(queue: string, read: ReadBodies): Promise<void> {
+    return readAll(this.#openSession(), queue, read)
   }
 
   onState(listener: (state: BrokerState) => void): () => void {

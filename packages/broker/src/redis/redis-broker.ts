@@ -21,6 +21,7 @@ import {
   type PrivateQueueOptions,
   type PublishOutcome,
   type QueueDepth,
+  type ReadBodies,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { pause } from '../amqp/pause.ts'
@@ -38,6 +39,7 @@ import {
   purgeScript,
   scanDelayedScript,
 } from './queue-scripts.ts'
+import { readAll } from './read-all.ts'
 import { RedisConsumers } from './redis-consumers.ts'
 import { RedisDeclarations } from './redis-declarations.ts'
 import { isReplyError } from './redis-errors.ts'
@@ -226,6 +228,10 @@ class RedisBroker implements Broker {
 
   async findMessages(search: Parameters<typeof findMessages>[1]): ReturnType<typeof findMessages> {
     return findMessages(this.#openLink(), search)
+  }
+
+  async readAll(queue: string, read: ReadBodies): Promise<void> {
+    return readAll(this.#openLink(), queue, read)
   }
 
   async findLongestDelayMs(): Promise<number> {

@@ -50,8 +50,17 @@ const encodeBroadcast = (exchange: string, method: string, given: JsonObject): O
 })
 
 /** Tells every worker to drop these tasks, and to stop them where they run. */
-export const encodeRevoke = (exchange: string, taskIds: readonly string[]): OutgoingMessage =>
-  encodeBroadcast(exchange, 'revoke', { task_id: [...taskIds], terminate: true, signal: 'SIGTERM' })
+export const encodeRevoke = (
+  exchange: string,
+  taskIds: readonly string[],
+  isStored = false,
+): OutgoingMessage =>
+  encodeBroadcast(exchange, 'revoke', {
+    task_id: [...taskIds],
+    terminate: true,
+    signal: 'SIGTERM',
+    ...(isStored && { celeriac_stored: true }),
+  })
 
 /** Asks every worker to send a heartbeat at once. */
 export const encodeHeartbeatRequest = (exchange: string): OutgoingMessage =>

@@ -347,6 +347,12 @@ export const taskCallChangesSchema = named(
       .describe("Pass it as the filter's `until` to leave out calls that change after this answer."),
     items: z.array(taskCallOutcomeSchema),
     next_cursor: z.string().nullable().describe('Not null if the filter selects more calls.'),
+    covers_unrecorded: z
+      .boolean()
+      .optional()
+      .describe(
+        'The revocation also covers the matching calls that the history has not recorded. They are not counted.',
+      ),
     change_id: z
       .string()
       .optional()

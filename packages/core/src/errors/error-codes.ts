@@ -138,6 +138,11 @@ export const errorCodes = {
     false,
     'The call cannot be retried as requested; `details.reason` says why.',
   ),
+  CONFLICT_HISTORY_INCOMPLETE: code(
+    409,
+    false,
+    'The filter may select calls that the history has not recorded, and workers could not recognize them.',
+  ),
   CONFLICT_HISTORY_OFF: code(409, false, 'This scheduler keeps no task history (`CELERIAC_TASK_HISTORY`).'),
   CONFLICT_QUEUE_RESERVED: code(409, false, 'The queue belongs to the engine, or a worker still serves it.'),
   CONFLICT_TASK_PLAIN: code(

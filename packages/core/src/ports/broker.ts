@@ -197,6 +197,8 @@ export interface Declaration {
   readonly bindings?: readonly BindingSpec[]
 }
 
+export type ReadBodies = (bodies: readonly Uint8Array[]) => Promise<boolean>
+
 export type BrokerState = 'connecting' | 'open' | 'blocked' | 'closed'
 
 /**
@@ -259,6 +261,11 @@ export interface Broker {
   endDelay?: ((queue: string, correlationId?: string) => Promise<void>) | undefined
   /** Looks for a call's messages with bounded work, without taking them. Undefined where the broker cannot tell. */
   findMessages?: ((search: MessageSearch) => Promise<FoundMessages | undefined>) | undefined
+  /**
+   * Shows `read` the bodies of all messages in a queue that is used as a log, oldest first. The messages are deleted if it
+   * resolves with true. A missing queue is empty. The queue must have a single active consumer, and nobody may `consume` it.
+   */
+  readAll?: ((queue: string, read: ReadBodies) => Promise<void>) | undefined
   /** Drops the waiting messages of the calls with these ids. Only the broker in memory can do this. */
   withdraw?: ((ids: readonly string[]) => void) | undefined
   /** Registers a listener of state changes; returns its removal. */

@@ -103,14 +103,14 @@ export class EventApplier {
       case 'run':
         // An announcement may be dropped, because the scan finds the row when there is room for the run.
         if (incoming.isCreation && !runs.backpressure.mayTakeUp(incoming.runId)) return true
-        return this.#takeRequest(draft, incoming, partition).then(() => this.#isOurs(item))
+        return this.#takeRequest(draft, incoming, item).then(() => this.#isOurs(item))
     }
   }
 
   async #takeRequest(
     draft: BatchDraft,
     { runId, isCreation, toEvent }: RunRequest,
-    partition: number,
+    { partition, delivery }: DeliveryItem,
   ): Promise<void> {
     const { cache, runs, setAside } = this.#deps
     const known = cache.get(runId)
@@ -118,6 +118,10 @@ export class EventApplier {
     // The batch is fenced for the partition that the message names, so it must not change a run of another one.
     if (cached?.run.head.partition === partition) {
       const event = toEvent(cached.run)
+      // The last owner may have died between committing the cancellation and storing its revocations.
+      if (event?.type === 'cancel_requested' && delivery.redelivered)
+        for (const { state, attemptId } of cached.run.tasks)
+          if (state === 'cancelled' && attemptId !== null) draft.revoke(attemptId)
       if (event !== null) this.#advance(draft, cached, event)
       this.#forgetIfFinal(draft, cached)
       // A run that still waits for its admission does so in the database.

@@ -2,6 +2,7 @@ import { refusalOf, declareMissingQueues } from '@celeriac/broker'
 import { encodeRevoke } from '@celeriac/contracts'
 import { isAppError, messageOf, plainTaskExecutor } from '@celeriac/core'
 import type { Broker, TaskFailure } from '@celeriac/core'
+import { RevocationLog } from '@celeriac/queue'
 import { failedForGood } from '../batch/incoming.ts'
 import { attemptMessage } from './attempt-message.ts'
 import { taskOf, type DispatchDeps, type ReadyAttempt } from './ready-attempt.ts'
@@ -70,8 +71,9 @@ export class Outbox {
   ): Promise<void> {
     const tasks = encoded.map(({ task }) => task)
     const heard = await Promise.all(tasks.map(({ run }) => this.link.listen(run.head.partition)))
-    if (taskBroker.state === 'open' && !heard.includes(false)) await this.#send(taskBroker, encoded, revoked)
-    else if (tasks.length > 0) this.#retry(tasks, [])
+    if (taskBroker.state === 'open' && !heard.includes(false)) return this.#send(taskBroker, encoded, revoked)
+    if (tasks.length > 0) this.#retry(tasks, [])
+    if (revoked.length > 0) this.#revokeLater(taskBroker, revoked)
   }
 
   #track(
@@ -117,11 +119,15 @@ export class Outbox {
   }
 
   async #send(broker: Broker, encoded: readonly Encoded[], revoked: readonly string[]): Promise<void> {
-    const { topology, metrics } = this.#deps
+    const { topology, metrics, clock } = this.#deps
+    const log = new RevocationLog(broker, topology.prefix, clock)
     const messages = encoded.map(({ message }) => message)
     for (let from = 0; from < revoked.length; from += idsPerRevocation)
-      messages.push(encodeRevoke(topology.controlExchange, revoked.slice(from, from + idsPerRevocation)))
+      messages.push(
+        encodeRevoke(topology.controlExchange, revoked.slice(from, from + idsPerRevocation), log.isAvailable),
+      )
     if (messages.length === 0) return
+    if (revoked.length > 0 && log.isAvailable) await this.#store(broker, log, revoked)
     const outcomes = await broker.publish(messages)
     const unroutable = encoded.filter((_, index) => outcomes[index] === 'unroutable')
     const retried = unroutable.length > 0 ? await this.#sendToNewQueues(broker, unroutable) : null
@@ -142,6 +148,23 @@ export class Outbox {
     this.#confirmLater(confirmed)
     // mutation point: no-resend
     if (unsent.length > 0) this.#retry(unsent, [])
+  }
+
+  /** The messages of these attempts stay in their queues, so workers that start later must find the revocation. */
+  async #store(broker: Broker, log: RevocationLog, revoked: readonly string[]): Promise<void> {
+    try {
+      await log.addAttempts(revoked)
+    } catch (err) {
+      this.#deps.logger.warn({ err }, 'a revocation was not stored in the broker; it is tried again')
+      this.#revokeLater(broker, revoked)
+    }
+  }
+
+  #revokeLater(broker: Broker, revoked: readonly string[]): void {
+    const again = (): void => {
+      if (!this.#isStopping) this.#track([], revoked, this.#send(broker, [], revoked))
+    }
+    this.#deps.clock.after(retryMs, () => void broker.opened().then(again, () => {}))
   }
 
   /** A task that can never be sent fails alone, so that it does not hold up the tasks of other runs. */

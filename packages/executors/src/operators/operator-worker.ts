@@ -68,7 +68,7 @@ export class OperatorWorker extends SlotConsumer<
   }
 
   get vacancies(): number {
-    return this.#freezes?.isFrozen() ? 0 : this.offered.free
+    return this.isHeldBack || this.#freezes?.isFrozen() ? 0 : this.offered.free
   }
 
   /** What was assigned to a frozen process has gone elsewhere by now. What is here already must not be declined. */

@@ -7,15 +7,13 @@ import { OnFirstUse } from '../app/on-first-use.ts'
 import { isPostgresUrl } from '../limits/limit-options.ts'
 import type { ResultBackend, Revocation, RevocationScope, RevocationStore } from '../result/result-backend.ts'
 import { isSharedBackend, recordRevocations } from '../result/revocation-records.ts'
+import { RevocationLog } from './revocation-log.ts'
 import { sweepReplacements } from './sweep-replacements.ts'
 
 const sweepIntervalMs = 3_600_000
 
 /** The times of one process differ by this much, so that a call and a revocation in one millisecond keep their order. */
 const tickMs = 0.001
-
-const notLasting =
-  'this revocation or replacement is lost when all workers are down at once; to store it, set backend or limitStore to a redis:// or postgres:// URL'
 
 /** The parts of an application's connections that revocations use. */
 interface Connections {
@@ -43,7 +41,6 @@ export class AppRevocations {
   readonly #logger: Logger
   readonly #own: OnFirstUse<ResultBackend> | null
   #earliest: Instant = 0
-  #hasWarned = false
   #nextSweepAt: Instant = 0
   #sweeping: Promise<void> | undefined
 
@@ -83,7 +80,7 @@ export class AppRevocations {
   }
 
   async find(id: string): Promise<Revocation | null> {
-    return (await (await this.#openStore())?.find(id)) ?? null
+    return (await this.#openStore()).find(id)
   }
 
   /**
@@ -96,7 +93,8 @@ export class AppRevocations {
     broadcast: Broadcast<void>,
   ): Promise<Result> {
     const { backend, startedBackend } = this.#connections
-    const earlier = await (await this.#openStore())?.find(id)
+    // The broker's log would have to be read as a whole for each replacement.
+    const earlier = await (await this.#openBackendStore())?.find(id)
     // The call of the previous replacement is covered even if its caller's clock is ahead of this one.
     const at = this.#takeTime(Math.max(this.now(), (earlier?.at ?? 0) + 2 * tickMs))
     const madeAt = this.now()
@@ -127,8 +125,7 @@ export class AppRevocations {
       const store = await this.#openStore()
       const broker = await this.#connections.connectBroker()
       const queues = this.#connections.listQueues()
-      if (store !== undefined)
-        await sweepReplacements(store, broker, options.prefix ?? '', this.now(), queues)
+      await sweepReplacements(store, broker, options.prefix ?? '', this.now(), queues)
     } catch (err) {
       this.#logger.warn({ err }, 'old replacements were not deleted; a later replacement tries again')
     }
@@ -151,16 +148,17 @@ export class AppRevocations {
   }
 
   async #store(ids: readonly string[], at: Instant, isReplaced: boolean): Promise<void> {
-    const store = await this.#openStore()
-    if (store !== undefined) return store.add(ids.map((id) => ({ id, at, isReplaced })))
-    if (this.#hasWarned) return
-    this.#hasWarned = true
-    // An application without a logger would never show the warning.
-    if (this.#connections.options.logger === undefined) process.emitWarning(notLasting, 'CeleriacWarning')
-    else this.#logger.warn(notLasting)
+    await (await this.#openStore()).add(ids.map((id) => ({ id, at, isReplaced })))
   }
 
-  async #openStore(): Promise<RevocationStore | undefined> {
+  async #openStore(): Promise<RevocationStore> {
+    const { options, clock } = this.#connections
+    const { prefix, keepMs } = revocationScope(options)
+    const store = await this.#openBackendStore()
+    return store ?? new RevocationLog(await this.#connections.connectBroker(), prefix, clock).asStore(keepMs)
+  }
+
+  async #openBackendStore(): Promise<RevocationStore | undefined> {
     const { backend, startedBackend, options } = this.#connections
     if (this.#own === null && backend.openRevocations === undefined) return undefined
     return (await (this.#own ?? startedBackend).get()).openRevocations?.(revocationScope(options))

@@ -1,7 +1,7 @@
 import { isAppError, type Instant } from '@celeriac/core'
 import { backoffMs } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
-import type { ResultBackend, RevocationStore } from '../result/result-backend.ts'
+import type { ResultBackend, Revocation, RevocationStore } from '../result/result-backend.ts'
 import { findRevocationRecord, isSharedBackend } from '../result/revocation-records.ts'
 import { Abandoned, retryBackoff } from '../worker/delivery/patience.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
@@ -23,6 +23,7 @@ export class StoredRevocations {
   readonly #app: TaskApp
   readonly #own: OnFirstUse<ResultBackend> | null
   readonly #hasStore: boolean
+  #logged: ReadonlyMap<string, Revocation> = new Map()
   #isComplete = false
   /** Grows whenever a reading that is under way becomes useless. */
   #epoch = 0
@@ -96,7 +97,7 @@ export class StoredRevocations {
   }
 
   #mayBeStored(id: string): boolean {
-    return this.#hasStore && (!this.#isComplete || this.#node.revoked.mayHaveDropped(id))
+    return (this.#hasStore && !this.#isComplete) || this.#node.revoked.mayHaveDropped(id)
   }
 
   #mayHaveRecord({ call, limited }: PlainTask): boolean {
@@ -104,7 +105,18 @@ export class StoredRevocations {
   }
 
   async #find(id: string): ReturnType<RevocationStore['find']> {
-    return this.#mayBeStored(id) ? ((await (await this.#open())?.find(id)) ?? null) : null
+    if (!this.#mayBeStored(id)) return null
+    const stored = (await (await this.#open())?.find(id)) ?? null
+    return stored ?? (this.#node.revoked.mayHaveDropped(id) ? this.#findLogged(id) : null)
+  }
+
+  /** The log can only be read as a whole, so a worker with too many revocations to remember keeps its last reading. */
+  async #findLogged(id: string): Promise<Revocation | null> {
+    if (!this.#logged.has(id)) {
+      const { revocations } = await this.#node.revocationLog.read()
+      this.#logged = new Map(revocations.map((each) => [each.id, each]))
+    }
+    return this.#logged.get(id) ?? null
   }
 
   #interrupt(): number {

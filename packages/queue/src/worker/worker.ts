@@ -3,12 +3,14 @@ import { systemClock } from '@celeriac/runtime'
 import { hostname } from 'node:os'
 import { LamportClock } from '../control/lamport-clock.ts'
 import type { StopListening } from '../control/private-queue.ts'
+import { RevocationLog } from '../revocation/revocation-log.ts'
 import { Consumers } from './consumers.ts'
 import { Patience } from './delivery/patience.ts'
 import { ResultPublisher } from './delivery/result-publisher.ts'
 import { controlCommands } from './node/control-commands.ts'
 import { Greetings } from './node/greetings.ts'
 import { Heartbeat } from './node/heartbeat.ts'
+import { LoggedRevocations } from './node/logged-revocations.ts'
 import { Mingle } from './node/mingle.ts'
 import { QueuePauses } from './node/queue-pauses.ts'
 import { listenToControl } from './node/remote-control.ts'
@@ -24,7 +26,14 @@ export function createWorkerNode(options: WorkerOptions): WorkerNode {
   const patience = new Patience(clock, logger)
   const shared = { worker, broker, topology, clock, logger, version, patience }
   const publisher = new ResultPublisher(shared, patience)
-  return { ...shared, publisher, revoked: new RevokedIds(clock), logicalClock: new LamportClock() }
+  const revocationLog = new RevocationLog(broker, topology.prefix, clock)
+  return {
+    ...shared,
+    publisher,
+    revoked: new RevokedIds(clock),
+    revocationLog,
+    logicalClock: new LamportClock(),
+  }
 }
 
 /**
@@ -43,6 +52,7 @@ export class Worker {
   readonly #node: WorkerNode
   readonly #consumers: Consumers
   readonly #mingle: Mingle
+  readonly #revocations: LoggedRevocations
   readonly #greetings: Greetings
   readonly #heartbeat: Heartbeat
   readonly #pauses: QueuePauses
@@ -61,7 +71,8 @@ export class Worker {
     const keys = listPauseKeys(node.worker, options.site?.host ?? hostname(), options.site?.labels)
     this.#pauses = new QueuePauses(node, this.#consumers, keys, () => this.setBlocked(this.#blockedFor))
     this.#mingle = new Mingle(this.#node)
-    this.#greetings = new Greetings(this.#node)
+    this.#revocations = new LoggedRevocations(node, this.#consumers)
+    this.#greetings = new Greetings(this.#node, options.plain?.app.revocations?.scope.keepMs ?? null)
   }
 
   get isConsuming(): boolean {
@@ -117,10 +128,12 @@ export class Worker {
         this.#greetings,
         (isListening) => {
           this.#greetings.noteGap()
+          this.#revocations.onListening(isListening)
           this.plain?.revocations.onListening(isListening)
           if (isListening) this.#pauses.refresh()
         },
       )
+      await this.#revocations.start()
       if (hasPeers) await this.#mingle.catchUp()
       await this.#greetings.start()
       await this.#pauses.start(this.#options.plain?.queues ?? [])
@@ -195,6 +208,7 @@ export class Worker {
 
   async #stopListening(): Promise<void> {
     this.#pauses.stop()
+    this.#revocations.stop()
     await this.#greetings.stop()
     await this.#stopControl?.()
     for (const extension of this.#consumers.extensions) await extension.stop?.()

@@ -1,5 +1,5 @@
 import { buildTopology, createBroker } from '@celeriac/broker'
-import { createLogger, silentLogger } from '@celeriac/runtime'
+import { silentLogger } from '@celeriac/runtime'
 import { TcpProxy } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { sweepReplacements } from '../../src/revocation/sweep-replacements.ts'
@@ -19,23 +19,26 @@ async function deleteQueue({ broker: url, prefix }, queue: string): Promise<void
   await broker.stop()
 }
 
-test.each(deployments)('on %s, calls are revoked and replaced while no worker runs', async (kind) => {
-  const { app, note, ran } = notingApp(await openServers(kind))
-  const revoked = await note.delay('revoked')
-  await revoked.revoke()
-  await app.control.revoke((await note.delay('revoked by command')).id)
-  await (await note.applyAsync({ args: ['first'], taskId: 'reused' })).revoke()
-  await note.applyAsync({ args: ['second'], taskId: 'reused' })
-  await note.applyAsync({ args: ['old'], taskId: 'album' })
-  await note.applyAsync({ args: ['newer'], taskId: 'album', replace: true })
-  const newest = await note.applyAsync({ args: ['newest'], taskId: 'album', replace: true })
+test.each([...deployments, 'RabbitMQ with rpc://'] as const)(
+  'on %s, calls are revoked and replaced while no worker runs',
+  async (kind) => {
+    const { app, note, ran } = notingApp(await openServers(kind))
+    const revoked = await note.delay('revoked')
+    await revoked.revoke()
+    await app.control.revoke((await note.delay('revoked by command')).id)
+    await (await note.applyAsync({ args: ['first'], taskId: 'reused' })).revoke()
+    await note.applyAsync({ args: ['second'], taskId: 'reused' })
+    await note.applyAsync({ args: ['old'], taskId: 'album' })
+    await note.applyAsync({ args: ['newer'], taskId: 'album', replace: true })
+    const newest = await note.applyAsync({ args: ['newest'], taskId: 'album', replace: true })
 
-  await app.worker({ concurrency: 1 })
+    await app.worker({ concurrency: 1 })
 
-  expect(await newest.get({ timeout })).toBe('newest')
-  await expect(revoked.get({ timeout })).rejects.toThrow('revoked')
-  expect(ran).toEqual(['second', 'newest'])
-})
+    expect(await newest.get({ timeout })).toBe('newest')
+    await expect(revoked.get({ timeout })).rejects.toThrow('revoked')
+    expect(ran).toEqual(['second', 'newest'])
+  },
+)
 
 test.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)(
   'on %s, a delayed call is replaced while a worker runs',
@@ -67,42 +70,38 @@ test('on RabbitMQ, a purge can delete the delayed calls of its queue, and those 
   expect([await kept.get({ timeout }), ran]).toEqual(['kept', ['kept']])
 })
 
-test('a worker that was disconnected during a revocation does not run the call', async () => {
+test.each(['RabbitMQ with Redis', 'RabbitMQ with rpc://'] as const)(
+  'on %s, a worker that was disconnected during a revocation does not run the call',
+  async (kind) => {
+    const servers = await openServers(kind)
+    const link = await TcpProxy.before(servers.broker)
+    onTestFinished(() => link.proxy.close())
+    const [caller, served] = [notingApp(servers), notingApp({ ...servers, broker: link.url })]
+    const worker = await served.app.worker()
+    link.proxy.refuse()
+    link.proxy.cut()
+    await expect.poll(() => worker.isReady).toBe(false)
+    const result = await caller.note.delay('revoked')
+    await result.revoke()
+
+    link.proxy.admit()
+
+    await expect(result.get({ timeout })).rejects.toThrow('revoked')
+    expect(served.ran).toEqual([])
+  },
+)
+
+test("on RabbitMQ, a program that does not know the workers' store removes a call for good", async () => {
   const servers = await openServers('RabbitMQ with Redis')
-  const link = await TcpProxy.before(servers.broker)
-  onTestFinished(() => link.proxy.close())
-  const [caller, served] = [notingApp(servers), notingApp({ ...servers, broker: link.url })]
-  const worker = await served.app.worker()
-  link.proxy.refuse()
-  link.proxy.cut()
-  await expect.poll(() => worker.isReady).toBe(false)
-  const result = await caller.note.delay('revoked')
-  await result.revoke()
+  const { app, note, ran } = notingApp(servers)
+  const command = notingApp({ broker: servers.broker, prefix: servers.prefix, backend: 'disabled://' })
+  const [removed, kept] = [await note.delay('removed'), await note.delay('kept')]
+  await command.app.queue().remove(removed.id)
 
-  link.proxy.admit()
+  await Promise.all([1, 2, 3].map(() => app.worker({ concurrency: 1 })))
 
-  await expect(result.get({ timeout })).rejects.toThrow('revoked')
-  expect(served.ran).toEqual([])
-})
-
-test('without a store, the caller is warned once and workers hand a replacement on', async () => {
-  const lines: string[] = []
-  const destination = { write: (line: string) => void lines.push(line) }
-  const logger = createLogger({ service: 'worker', level: 'warn', destination })
-  const servers = await openServers('RabbitMQ with rpc://')
-  const { app, note, ran } = notingApp({ ...servers, logger })
-  const witness = await app.worker()
-  await app.control.cancelConsumer(`${servers.prefix}celery`, { reply: true, destination: [witness.name] })
-  await (await note.delay('revoked')).revoke()
-  await note.applyAsync({ args: ['old'], taskId: 'album' })
-  const result = await note.applyAsync({ args: ['new'], taskId: 'album', replace: true })
-  await app.control.ping({ destination: [witness.name] })
-
-  await app.worker({ concurrency: 1 })
-
-  expect(await result.get({ timeout })).toBe('new')
-  expect(ran).toEqual(['new'])
-  expect(lines.filter((line) => line.includes('lost when all workers are down'))).toHaveLength(1)
+  await expect(removed.get({ timeout })).rejects.toThrow('revoked')
+  expect([await kept.get({ timeout }), ran]).toEqual(['kept', ['kept']])
 })
 
 test.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)(

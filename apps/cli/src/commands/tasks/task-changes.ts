@@ -80,10 +80,7 @@ export const taskRetryCommand: AddCommands = (task, cli) => {
 }
 
 export const taskRevokeCommand: AddCommands = (task, cli) => {
-  withSelection(
-    defineClientCommand(task, 'revoke', { json: 'taskCallChanges' }),
-    'all unfinished calls in the history',
-  )
+  withSelection(defineClientCommand(task, 'revoke', { json: 'taskCallChanges' }), 'all unfinished calls')
     .description('keep calls from running, also on workers that start later')
     .commonOptions('--name', '--state', '--since', '--all', '--dry-run', '--yes')
     .examples(`celeriac task revoke ${exampleId} --terminate`, 'celeriac task revoke --queue mail --yes')
@@ -127,24 +124,29 @@ async function change(ids: readonly string[], how: Change, flags: ChangeFlags, c
   const isDryRun = flags.dryRun === true
   const items: TaskCallOutcomeView[] = []
   let [matched, until]: [number, string | null] = [ids.length, null]
+  let unrecorded = {}
   try {
     for (let from = 0; from < ids.length; from += idsPerRequest)
       items.push(...(await send({ ids: ids.slice(from, from + idsPerRequest), dry_run: isDryRun })).items)
     if (ids.length === 0) {
       const preview = await send({ filter: toFilter(flags), dry_run: true })
       ;[matched, until] = [preview.matched ?? 0, preview.until]
-      if (matched === 0 && flags.json !== true) return cli.io.out(await explainNothing(client))
-      if (verb === 'revoke' && matched > revocationsPerWorker)
+      const coversUnrecorded = preview.covers_unrecorded === true
+      const isEmpty = matched === 0 && !coversUnrecorded
+      if (coversUnrecorded) unrecorded = { covers_unrecorded: true }
+      if (isEmpty && flags.json !== true) return cli.io.out(await explainNothing(client))
+      if (verb === 'revoke' && !coversUnrecorded && matched > revocationsPerWorker)
         throw usageFault(
           `${matched} calls match, but workers remember only ${revocationsPerWorker} revocations; narrow the filter, or use celeriac purge`,
         )
-      if (isDryRun || matched === 0) return report(preview, verb, flags, cli)
+      if (isDryRun || isEmpty) return report(preview, verb, flags, cli)
       const hasOperators = preview.items.some(({ message }) => message?.startsWith('it is an operator'))
       if (verb === 'revoke' && hasOperators)
         cli.io.err(
           'warning: some calls are operators of DAG runs, which may wait for them until their timeout',
         )
-      if (flags.yes !== true) await confirm(`${verb} ${matched} ${matched === 1 ? 'call' : 'calls'}`)
+      const others = coversUnrecorded ? ', and any unrecorded ones that match' : ''
+      if (flags.yes !== true) await confirm(`${verb} ${matched} ${matched === 1 ? 'call' : 'calls'}${others}`)
       // The calls that change from now on were not confirmed. The retries themselves are among them.
       const filter = { ...toFilter(flags), until: until ?? undefined }
       for (let cursor: string | undefined; ;) {
@@ -160,7 +162,7 @@ async function change(ids: readonly string[], how: Change, flags: ChangeFlags, c
       cli.io.err(`stopped after ${items.length} of ${matched} calls; repeat the command to continue`)
     throw error
   }
-  report({ dry_run: isDryRun, matched, until, items, next_cursor: null }, verb, flags, cli)
+  report({ dry_run: isDryRun, matched, until, items, next_cursor: null, ...unrecorded }, verb, flags, cli)
 }
 
 async function confirm(action: string): Promise<void> {

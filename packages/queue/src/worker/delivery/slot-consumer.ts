@@ -23,6 +23,8 @@ export abstract class SlotConsumer<
   protected readonly executing = new ChurnMap<Task, Task>()
   /** Slots that are kept for tasks which are yet to come. */
   protected lent = 0
+  /** No task gets a slot, because the worker may not know all revocations. */
+  protected isHeldBack = false
   #isPumping = false
 
   /** Runs a task that has got a slot. It leads to `free` and later to `ended`. */
@@ -40,6 +42,11 @@ export abstract class SlotConsumer<
     for (const task of this.executing.values()) task.isWorkerStopping = true
     await super.stopTaking()
     this.giveBackWaiting()
+  }
+
+  holdBack(isHeldBack: boolean): void {
+    this.isHeldBack = isHeldBack
+    if (!isHeldBack) this.pump()
   }
 
   /** Refuses the revoked tasks that wait. With `terminate` it also ends those that run, and returns their ids. */
@@ -85,7 +92,7 @@ export abstract class SlotConsumer<
 
   /** Fills the free slots. A task that ends at once frees its slot meanwhile; the loop then goes on instead of recursing. */
   protected pump(): void {
-    if (this.#isPumping) return
+    if (this.#isPumping || this.isHeldBack) return
     this.#isPumping = true
     try {
       while (this.executing.size + this.lent < this.concurrency && this.isTaking && this.fillSlot());

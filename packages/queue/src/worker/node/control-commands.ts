@@ -2,6 +2,7 @@
 import { defined, pythonRepr, type TaskValue } from '@celeriac/celery'
 import { AppError, messageOf } from '@celeriac/core'
 import { z } from 'zod'
+import { callFilterSchema } from '../../revocation/call-filter.ts'
 import type { PlainWorker } from '../plain/plain-worker.ts'
 import { tasksPerSecond } from '../plain/waiting/rate-limit.ts'
 import { flag, idsSchema, nok, ok, type Commands, type ControlledNode } from './controlled-node.ts'
@@ -14,6 +15,7 @@ const revokeSchema = z.looseObject({
   terminate: flag,
   replaced: idsSchema.default([]),
   revoked_at: z.number().optional(),
+  celeriac_filters: z.array(callFilterSchema).default([]),
 })
 const stampsSchema = z.looseObject({
   headers: z.union([
@@ -61,6 +63,7 @@ function revocations({ consumers, revoked, clock, app }: ControlledNode): Comman
     const hasNotStarted = (id: string): boolean => !consumers.held('active').some((task) => task.id === id)
     app?.settler?.noteRevocation(ids.filter(hasNotStarted), given['signal'])
     const terminated = consumers.revoke(new Set([...ids, ...replaced]), terminate)
+    consumers.plain?.revokeByFilters(parsed.data.celeriac_filters, terminate)
     if (!terminate) return ok(`tasks ${ids.join(', ')} flagged as revoked`)
     return ok(terminated.length === 0 ? 'terminate: tasks unknown' : `terminate: ${terminated.join(', ')}`)
   }

@@ -25,12 +25,14 @@ const idsPerPage = 2_000
  */
 export class Greetings {
   readonly #node: WorkerNode
+  readonly #keepMs: number | null
   #consumer: Consumer | null = null
   #isSharing = false
   /** The last check by a scheduler that this worker answered. */
   #check: string | null = null
 
-  constructor(node: WorkerNode) {
+  constructor(node: WorkerNode, keepMs: number | null) {
+    this.#keepMs = keepMs
     this.#node = node
   }
 
@@ -104,9 +106,25 @@ export class Greetings {
     return hello
   }
 
+  /** Celery only broadcasts a revocation. The one worker that gets it from the shared queue stores it. */
+  #logRevocation({ method, destination, pattern, arguments: given }: ControlMessage): void {
+    const { revocationLog, clock, logger } = this.#node
+    const isForAll =
+      (method === 'revoke' || method === 'terminate') && destination === null && pattern === null
+    if (!isForAll || given['revoked_at'] !== undefined || given['celeriac_stored'] === true) return
+    const ids = [given['task_id']].flat().filter((id) => typeof id === 'string')
+    revocationLog
+      .asStore(this.#keepMs)
+      .add(ids.map((id) => ({ id, at: clock.now(), isReplaced: false })))
+      .catch((err: unknown) =>
+        logger.warn({ err }, 'a revocation was not stored; only running workers know of it'),
+      )
+  }
+
   #answer(delivery: Delivery): void {
     const { worker, revoked, publisher, logicalClock } = this.#node
     const message = decoded(delivery)
+    if (message !== null) this.#logRevocation(message)
     const hello = message && this.#read(message)
     if (!message?.replyTo || hello === null || hello.from_node === worker) return
     const clock = logicalClock.forward()

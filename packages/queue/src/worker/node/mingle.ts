@@ -70,7 +70,7 @@ export class Mingle {
 
   /** It is called once this worker listens to remote control, so that no revocation falls between the two. */
   async catchUp(): Promise<void> {
-    const { broker, topology, logger } = this.#node
+    const { broker, topology } = this.#node
     this.#stopListening = await listenPrivately(broker, {
       name: `${topology.prefix}${this.#replyKey}.reply.celery.pidbox`,
       bindings: [{ exchange: topology.controlReplyExchange, routingKey: this.#replyKey }],
@@ -80,10 +80,9 @@ export class Mingle {
     const isAsked = await this.#sendToOne(this.#hello({ in_pages: true }))
     const isAnswered = isAsked && (await this.#isAnswered(patienceMs))
     if (!isAnswered) await this.#askAgain(hasScheduler && !isAsked)
-    if (hasScheduler && !(await this.#hearFromScheduler()))
-      logger.warn('no scheduler has reported its revocations')
+    const isComplete = !hasScheduler || (await this.#hearFromScheduler())
     // The reply queue stays after a broadcast, because the first answer may be that of a worker that is just as new.
-    else if (isAnswered) await this.stop()
+    if (isComplete && isAnswered) await this.stop()
   }
 
   async stop(): Promise<void> {
@@ -102,12 +101,11 @@ export class Mingle {
   }
 
   async #askAgain(mayBeAlone: boolean): Promise<void> {
-    const { broker, topology, publisher, logger } = this.#node
+    const { broker, topology, publisher } = this.#node
     const [shared] = mayBeAlone ? [] : await broker.depths([anyWorkerQueue(topology).name]).catch(() => [])
     const hello = this.#hello({ in_pages: true })
     await ((shared?.consumers ?? 0) > mostDisturbed ? this.#sendToOne(hello) : publisher.send(hello))
-    if (!mayBeAlone && !(await this.#isAnswered(patienceMs)))
-      logger.warn('no other worker has told what is revoked')
+    if (!mayBeAlone) await this.#isAnswered(patienceMs)
     // Celery's workers cannot reach a broker in memory.
     if (mayBeAlone && broker.isDurable) await this.#isAnswered(patienceWithSchedulerMs)
   }

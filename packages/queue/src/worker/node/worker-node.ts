@@ -1,4 +1,5 @@
 import type { LamportClock } from '../../control/lamport-clock.ts'
+import type { RevocationLog } from '../../revocation/revocation-log.ts'
 import type { Patience } from '../delivery/patience.ts'
 import type { ResultPublisher } from '../delivery/result-publisher.ts'
 import type { ConsumerOptions } from '../delivery/task-consumer.ts'
@@ -10,5 +11,6 @@ export interface WorkerNode extends ConsumerOptions {
   readonly publisher: ResultPublisher
   readonly patience: Patience
   readonly revoked: RevokedIds
+  readonly revocationLog: RevocationLog
   readonly logicalClock: LamportClock
 }

@@ -2,6 +2,7 @@ import { decodeTaskCall, type TaskCall } from '@celeriac/celery'
 import type { AppError, Delivery, JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
 import { DurableCalls } from '../../durable/durable-calls.ts'
+import { findTags } from '../../history/call-input.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { isNewRetry } from '../../failures/retry/retried-identity.ts'
@@ -9,6 +10,7 @@ import { identifyReceived } from '../../identity/identify-calls.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
+import { RevokedFilters, type RevokedFilter } from '../../revocation/call-filter.ts'
 import { StoredRevocations } from '../../revocation/stored-revocations.ts'
 import { resentHeader } from '../../schedules/scheduled-call.ts'
 import { WorkerSchedules } from '../../schedules/worker-schedules.ts'
@@ -66,6 +68,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   )
   readonly rates = new RateLimits()
   readonly stamps = new RevokedStamps()
+  readonly #filters = new RevokedFilters()
   /** Remote control sets these by the name of a task. They hold for later runs whose call sets none. */
   readonly timeLimits = new Map<string, TimeLimits>()
   readonly autoscaler =
@@ -204,6 +207,19 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await this.adjusted()
   }
 
+  /** Refuses the calls that these filters cover, now and when they arrive. */
+  revokeByFilters(filters: readonly RevokedFilter[], terminate: boolean): void {
+    if (filters.length === 0) return
+    this.#filters.add(filters)
+    this.revoke(({ call, queue }) => this.#isRevokedByContent(call, queue), terminate)
+  }
+
+  #isRevokedByContent(call: TaskCall, queue: string): boolean {
+    return this.stamps.has(call) || this.#filters.covers(call, queue, this.#findTags)
+  }
+
+  readonly #findTags = (call: TaskCall): string[] | undefined => findTags(call, this.options.history.policies)
+
   protected override async onMissing(queue: string): Promise<void> {
     await this.#deps.destinations.prepareQueue(queue)
     await this.durable?.addQueue(queue)
@@ -246,7 +262,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
 
   #accept(delivery: Delivery, call: TaskCall, key: string): void {
     const { revoked, clock } = this.options
-    if (revoked.findCovering(call.id, [delivery]) || this.stamps.has(call))
+    if (revoked.findCovering(call.id, [delivery]) || this.#isRevokedByContent(call, delivery.queue))
       return this.#refuseCall(delivery, call, 'revoked')
     // A call that holds its key for its replacement has started in time.
     if (isExpired(call, clock) && !StoredCall.of(delivery)?.note.replaced)
@@ -276,7 +292,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   async #startUnlessRevoked(received: PlainTask, hasTurn = false): Promise<void> {
     const { id, call, deliveries } = received
     if (this.revocations.needsLookUp(received)) await this.revocations.lookUp(received)
-    const isRevoked = this.options.revoked.findCovering(id, deliveries) !== undefined || this.stamps.has(call)
+    const isRevoked =
+      this.options.revoked.findCovering(id, deliveries) !== undefined ||
+      this.#isRevokedByContent(call, received.queue)
     const isSecond =
       !isRevoked && isNewRetry(received) && (await this.#deps.history.failures?.claim(call)) === false
     if (!isRevoked && !isSecond) return this.#start(received, hasTurn)
