@@ -204,12 +204,15 @@ function algorithmPages(catalog, { canonicalParamName, plainParamName, spellMani
     .toSorted((a, b) => catalog.plainName(a.algo_name).localeCompare(catalog.plainName(b.algo_name)))
     .map((manifest) => {
       const name = catalog.plainName(manifest.algo_name)
-      const rows = Object.entries(spellManifest(manifest, name).params.properties).map(([key, spec]) => [
-        `\`${key}\`${fullName(manifest, key)}`,
-        [spec.type ?? (spec.enum ? 'choice' : 'any')].flat().join(' or '),
-        'default' in spec ? `\`${JSON.stringify(spec.default)}\`` : '–',
-        [spec.title, spec.description].filter(Boolean).join(': '),
-      ])
+      const params = Object.entries(spellManifest(manifest, name).params.properties)
+      const rows = params
+        .filter(([, { deprecated }]) => deprecated !== true)
+        .map(([key, spec]) => [
+          `\`${key}\`${fullName(manifest, key)}`,
+          [spec.type ?? (spec.enum ? 'choice' : 'any')].flat().join(' or '),
+          'default' in spec ? `\`${JSON.stringify(spec.default)}\`` : '–',
+          [spec.title, spec.description].filter(Boolean).join(': '),
+        ])
       return `## ${name}\n\n**${manifest.en_name} · ${manifest.cn_name}** (${manifest.category}). ${manifest.description}\n\n- full name: \`${manifest.algo_name}\`\n- inputs: ${ports(manifest.inputs)}\n- outputs: ${ports(manifest.outputs)}\n\n${table(['parameter', 'type', 'default', 'meaning'], rows)}`
     })
   return `# Algorithms\n\n${note}\nThese are the built-in algorithms, from the manifests in \`packages/operators/src/celeriac/algorithms\`. \`celeriac algorithms\` also lists them.\n\n${parts.join('\n')}`

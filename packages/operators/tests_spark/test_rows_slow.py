@@ -68,11 +68,10 @@ def test_a_filter_keeps_what_meets_its_conditions(
     assert result.sidecar()["files"] == ["table.parquet"]
 
 
-def test_a_negated_condition_counts_or_keeps_gaps(workspace):
+def test_a_negated_condition_keeps_gaps_unless_its_plan_is_older(workspace):
     table = workspace.table({"n": [0, 1, 2, 3], "note": ["a", None, "b", None]})
     params = {"conditions": [{"column": "note", "op": "not_in", "value": ["a"]}]}
-    [warning] = workspace.run("algo_dc_filter", params, table).raw["warnings"]
-    assert warning["message"].startswith("2 of 4 rows")
+    assert workspace.run("algo_dc_filter", params, table).columns()["n"] == [2]
     assert workspace.run("algo_dc_filter", params | {"keep_missing": True}, table).columns()["n"] == [1, 2, 3]
 
 

@@ -19,12 +19,18 @@ const plainParams: Readonly<Record<string, string>> = {
   y_col: 'target',
 }
 
+/** A worker's note on the names above, which says nothing once they are replaced. */
+const aliasNote = /(?:pre_value|x_cols|y_col) is also called \w+(?:; )?/g
+
 /** Workers and servers give built-in algorithms and parameters their internal names. A name in quotes is the user's own text, and stays. */
 export const usePlainNames = (message: string): string =>
-  message.replaceAll(
-    /(?<![\w"'/.])(?:algo_(?:local|dc)_\w+|(?:pre_value|x_cols|y_col)\b)/g,
-    (name) => plainParams[name] ?? readPlainName(name),
-  )
+  message
+    .replaceAll(aliasNote, '')
+    .replace(/ \(\)$|; (?=\)$)/, '')
+    .replaceAll(
+      /(?<![\w"'/.])(?:algo_(?:local|dc)_\w+|(?:pre_value|x_cols|y_col)\b)/g,
+      (name) => plainParams[name] ?? readPlainName(name),
+    )
 
 /** `nameOf` gives an algorithm or a Celery task. Thousands of rows share a few names, so each is read once. */
 export function algorithmColumn<Row>(nameOf: (row: Row) => string): Column<Row> {

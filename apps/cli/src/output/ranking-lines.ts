@@ -21,7 +21,7 @@ export function* rankingLines(
   { metric, folds, entries, withheld, important_columns: columns }: RankingView,
   io: TableRoom,
 ): Generator<string> {
-  if (withheld === true) return yield 'no ranking: copies of rows inflate the scores; set keep_copies'
+  if (withheld === true) return yield 'no ranking: copies of rows inflate the scores; deduplicate first'
   yield `ranking on ${folds} folds of the training rows:`
   yield renderTable<RankingView['entries'][number]>(
     [

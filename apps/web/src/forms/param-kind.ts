@@ -43,7 +43,7 @@ const notWorthFolding = 3
 /** Required ones, then those that differ from their default, then the first of the manifest, which begins with what matters. */
 export function groupParams(manifest: AlgorithmManifest, given: JsonObject): ParamGroups {
   const names = Object.entries(manifest.params.properties)
-    .filter(([, spec]) => spec['x-ui'] !== true)
+    .filter(([, spec]) => spec['x-ui'] !== true && spec['deprecated'] !== true)
     .map(([name]) => name)
   const required = names.filter((name) => isRequired(manifest, name))
   const differs = (name: string): boolean =>

@@ -58,3 +58,12 @@ export const isFromTrial = ({ deployment }: Pick<ModelView, 'deployment'>): bool
 
 export const isHeldForDoubt = (model: Pick<ModelView, 'deployment' | 'aliases'>): boolean =>
   holdOf(model)?.reason === 'doubtful' && holdOf(model)?.rolled_back !== true && model.aliases.length === 0
+
+/** A comparison prepares the same rows in another way, which changes only `data_hash`. Older versions have no other hash. */
+export function haveSameRows(
+  one: Pick<ModelView, 'deployment'>,
+  other: Pick<ModelView, 'deployment'>,
+): boolean {
+  const isSame = (key: string): boolean => deployedText(one, key) === deployedText(other, key)
+  return isSame('data_hash') || (isSame('rows_hash') && deployedText(one, 'rows_hash') !== '')
+}

@@ -179,7 +179,6 @@ export function trainBody(
     ...(holdOut?.by === 'remainder'
       ? { split: { column: holdOut.column, modulus: Number(choice.modulus ?? 5), remainder: 0 } }
       : holdOut !== null && { [holdOut.by]: holdOut.column }),
-    ...(holdOut === null && supervised && { keep_copies: true }),
     ...(choice.evaluate !== undefined && { evaluate: choice.evaluate }),
     ...(name !== '' && { name }),
     ...(model !== '' && { deploy }),

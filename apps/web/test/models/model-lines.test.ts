@@ -1,6 +1,6 @@
 import type { ModelView } from '@celeriac/contracts/http'
 import { expect, it } from 'vitest'
-import { modelLines, isFromTrial } from '../../src/models/model-lines.ts'
+import { haveSameRows, modelLines, isFromTrial } from '../../src/models/model-lines.ts'
 import { chooseLeadingMeasures } from '../../src/report/measures.ts'
 
 const version = (name: string, number: number, more: Partial<ModelView> = {}): ModelView =>
@@ -45,4 +45,13 @@ it('a list of versions leads with scores, and shows counts only if there are non
   const tuned = { ...counts, train_accuracy: 0.9, train_seconds: 2, cv_auc_std: 0.01, cv_auc: 0.8 }
   expect(chooseLeadingMeasures({ ...tuned, auc: 0.7 })).toEqual(['auc', 'cv_auc', 'train_accuracy'])
   expect(chooseLeadingMeasures(counts)).toEqual(['converged', 'failed_trials'])
+})
+
+it.each([
+  [{ rows_hash: 'r', data_hash: 'a' }, { rows_hash: 'r', data_hash: 'b' }, true],
+  [{ rows_hash: 'r', data_hash: 'a' }, { rows_hash: 's', data_hash: 'b' }, false],
+  [{ data_hash: 'a' }, { data_hash: 'b' }, false],
+  [{ data_hash: 'a' }, { rows_hash: 'r', data_hash: 'a' }, true],
+])('%j and %j were trained on the same rows: %s', (one, other, expected) => {
+  expect(haveSameRows({ deployment: one }, { deployment: other })).toBe(expected)
 })

@@ -41,7 +41,6 @@ it('makes a sensible request of a choice of nothing but the data', () => {
   expect(trainBody(choice, dataset, trees)).toEqual({
     algorithm: 'trees',
     dataset: 7,
-    keep_copies: true,
     target: 'left',
     features: ['age', 'city'],
     transforms: ['fill_missing', 'label_encode'],

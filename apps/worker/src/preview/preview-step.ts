@@ -8,6 +8,7 @@ import {
   type JsonObject,
   type PlanOperator,
   type TaskResult,
+  withPinnedDefaults,
 } from '@celeriac/core'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -68,7 +69,8 @@ export async function runPreviewStep(step: Step, deps: StepDeps): Promise<StepRe
   const limitS = Math.min(longestStepS, deps.secondsLeft() - killGraceS)
   if (limitS <= 0) return skippedReport('limit')
   const reportFile = join(folder, `${operator.ordinal}.json`)
-  const connectionNames = runsCode ? connectionsOf(operator, { id, ...(context && { context }) }) : []
+  const head = { id, ...(context && { context }) }
+  const connectionNames = runsCode ? connectionsOf(operator, head) : []
   const outcome = await executor.run(
     {
       attemptId: `preview-${id}-${operator.ordinal}`,
@@ -81,7 +83,7 @@ export async function runPreviewStep(step: Step, deps: StepDeps): Promise<StepRe
       inputs: step.inputs,
       outputPrefix: pathToFileURL(join(folder, String(operator.ordinal))).href,
       artifactRoot: request.artifact_root,
-      datasets: request.datasets,
+      datasets: withPinnedDefaults(request.datasets, operator, { plan: request.plan, head }),
       context,
       connectionNames,
       ...(request.team !== undefined && {

@@ -111,7 +111,7 @@ export const trainBodySchema = named(
       .describe(
         'Rows with the same value, such as those of one customer, are held out together, also in the folds of a parameter search. The column is never a feature.',
       ),
-    keep_copies: z.boolean().optional().describe('Keeps copies of a row together. Default: in a ranking.'),
+    keep_copies: z.boolean().optional().meta({ deprecated: true, description: 'Has no effect.' }),
     time_col: columnNameSchema
       .optional()
       .describe(

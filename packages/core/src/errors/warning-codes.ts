@@ -37,11 +37,13 @@ export const verdicts = {
   leaking_feature:
     'One or two features give the label away, or the label was computed from features. Leave them out unless they are known at prediction time.',
   copied_rows:
-    'Held-out rows are copies of training rows, which inflates the score. Set `keep_copies` on the split or the folds, or deduplicate first.',
+    'Held-out rows are copies of training rows, which inflates the score. Deduplicate first, or use the operator `split`, which keeps copies together.',
   nearly_perfect:
     'A held-out score is almost perfect, and no other warning explains it. Check that the features do not give the label away.',
   split_ignores_time:
     'Rows that resemble their neighbours in time were held out at random. To predict the future, split by time.',
+  far_value:
+    'A repeated number lies far from all others, such as -200 among readings from 0 to 12. If it means a missing value, add it to `null_tokens`.',
   similar_labels: 'Labels that differ only by case or padding count as separate classes. Spell them alike.',
   target_changed:
     'A new version predicts another column, task or set of labels than the serving one, or is held because it would break callers. Follow the message, or deploy it under another name.',
@@ -161,8 +163,6 @@ export const warningCodes = {
       'One algorithm of a comparison failed, so the ranking lacks it. Fix the cause that the message names, or take it off the list.',
     many_classes:
       'A text target has a hundred or more different values, and each counts as a class. If they are numbers, read them as numbers.',
-    missing_dropped:
-      'A filter with `!=` or `not_in` also dropped rows without a value. Set `keep_missing`, or add the condition `present`.',
     rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
   },
   Verdicts: verdicts,

@@ -78,6 +78,17 @@ export interface PlanForEach {
 export type Sensitivity = 'all' | 'inputs'
 
 /** An operator of a DAG version, resolved: defaults filled in, executor chosen, neighbours by ordinal. */
+/** Workers of release 0.6.0 refuse unknown parameters, so these travel apart from them; see `withPinnedDefaults`. */
+export interface PinnedDefaults {
+  /** The ordinals of the operators downstream that name a label. A step that scales or fills leaves those labels alone. */
+  readonly learners?: readonly number[]
+  /** The names that columns have here, by the names that they get on the way to the learners. */
+  readonly formerNames?: Readonly<Record<string, string>>
+  readonly keepsCopies?: true
+  /** A trainer encodes text and fills gaps itself. */
+  readonly prepares?: true
+}
+
 export interface PlanOperator extends PoolChoice {
   /** Position in `operator_list`, from 0; identifies the operator inside its DAG version. */
   readonly ordinal: number
@@ -109,6 +120,8 @@ export interface PlanOperator extends PoolChoice {
   /** Present when it uses connections: the params that name them. `params.NAME` is a value of a Python operator. */
   readonly connectionParams?: readonly string[]
   readonly params: JsonObject
+  /** Present when today's defaults change what it computes, and no parameter says so. */
+  readonly defaults?: PinnedDefaults
   /** The form of `{ params }`, or of `{ args, kwargs }` for a plain task. */
   readonly form?: ValueForm
   /** Present when params or arguments refer to values of the run; `resolvedOperator` fills them in. */

@@ -16,6 +16,8 @@ export interface ColumnSample {
 
 export interface Feature extends DatasetColumn {
   readonly kind: ColumnKind
+  /** Most of its cells are missing. */
+  readonly isSparse?: boolean
 }
 
 /** Rarer values of a category share the row of zeros, which bounds the width of the table. */
@@ -36,6 +38,7 @@ export function withKinds(
   const seen = new Map(sample.columns.map((column) => [column.name, column]))
   return columns.map((column) => ({
     ...column,
+    isSparse: rows !== null && 2 * (column.nulls ?? 0) > rows,
     kind:
       rows !== null && column.nulls === rows
         ? 'empty'

@@ -22,8 +22,10 @@ export function selectFeatures(
   named: ReadonlySet<string>,
 ): { readonly features: readonly Feature[]; readonly leftOut: readonly string[] } {
   const reasons = takes === 'bins' ? { ...unfit, many_categories: 'too many values for a bin each' } : unfit
+  // In a file of labels and messages, the text is all there is to learn from.
+  const needsText = all.every(({ kind, isSparse }) => kind in reasons || isSparse === true)
   const isLeftOut = ({ name, kind }: Feature): boolean =>
-    kind === 'empty' || (kind in reasons && !named.has(name))
+    kind === 'empty' || (kind in reasons && !named.has(name) && !(kind === 'free_text' && needsText))
   return {
     features: all.filter((feature) => !isLeftOut(feature)),
     leftOut: all.filter(isLeftOut).map(({ name, kind }) => `${name} (${reasons[kind]})`),

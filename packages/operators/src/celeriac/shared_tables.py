@@ -17,6 +17,7 @@ VERDICTS: Final = (
     "copied_rows",
     "nearly_perfect",
     "split_ignores_time",
+    "far_value",
     "similar_labels",
     "target_changed",
     "worse_than_serving",

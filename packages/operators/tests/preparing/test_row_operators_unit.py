@@ -39,22 +39,21 @@ def test_filter(workspace: Workspace, params: dict[str, Any], query: str) -> Non
 
 
 @pytest.mark.parametrize(
-    ("params", "kept", "lost"),
+    ("params", "kept"),
     [
-        (where(("note", "!=", "a")), [2], 2),
-        (where(("note", "not_in", ["a"]), ("n", "<", 3)), [2], 1),
-        (where(("note", "!=", "a"), ("n", "=", 1), match="any"), [1, 2], 1),
-        (where(("note", "!=", "a"), ("note", "present", None)), [2], 0),
-        (where(("note", "=", "b")), [2], 0),
-        (where(("note", "not_in", ["a"]), keep_missing=True), [1, 2, 3], 0),
+        (where(("note", "!=", "a")), [2]),
+        (where(("note", "not_in", ["a"]), ("n", "<", 3)), [2]),
+        (where(("note", "!=", "a"), ("n", "=", 1), match="any"), [1, 2]),
+        (where(("note", "!=", "a"), ("note", "present", None)), [2]),
+        (where(("note", "=", "b")), [2]),
+        (where(("note", "not_in", ["a"]), keep_missing=True), [1, 2, 3]),
     ],
 )
-def test_a_negated_condition_counts_or_keeps_gaps(workspace, params, kept, lost):
+def test_a_negated_condition_keeps_gaps_unless_its_plan_is_older(workspace, params, kept):
     result = workspace.run(
         "algo_local_filter", params, workspace.table({"n": range(4), "note": ["a", None, "b", None]})
     )
     assert result.columns()["n"] == kept
-    assert [each["message"][:6] for each in result.raw.get("warnings", [])] == [f"{lost} of 4"] * bool(lost)
 
 
 def test_an_expression_does_not_ignore_keep_missing(workspace):

@@ -20,6 +20,10 @@ const wordings: Readonly<Record<string, string>> = {
   'params.rare_positive': 'would take the rarer label as positive, unless a version serves',
   'params.require_inputs': 'would require every input that training always had',
   'params.list_answers': 'would answer lists instead of JSON text',
+  'params.keep_missing': 'would keep blank cells under != and not_in',
+  'defaults.learners': 'would leave the label alone',
+  'defaults.keepsCopies': 'would keep copies of a row together',
+  'defaults.prepares': 'would prepare text and gaps',
   templates: 'would have ${{ … }} filled in',
 }
 
@@ -112,5 +116,12 @@ function compareOperators(stored: PlanOperator | undefined, today: PlanOperator)
     // The rule for the positive label does not matter to an operator that names it.
     .filter((name) => name !== 'rare_positive' || today.params['pre_value'] == null)
     .map((name) => `params.${name}`)
-  return [...params, ...listDifferingKeys(stored ?? {}, today).filter((key) => key !== 'params')]
+  // The learners of a split only tell it which columns to compare.
+  const defaults = (today.defaults?.keepsCopies ? ['keepsCopies', 'prepares'] : ['learners', 'prepares'])
+    .filter((name) => name in (today.defaults ?? {}) && !(name in (stored?.defaults ?? {})))
+    .map((name) => `defaults.${name}`)
+  const others = listDifferingKeys(stored ?? {}, today).filter(
+    (key) => key !== 'params' && key !== 'defaults',
+  )
+  return [...params, ...defaults, ...others]
 }

@@ -103,10 +103,19 @@ async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultV
     ...(typeof checked === 'string' && { checked }),
     ...readRanking(run),
     outputs,
-    ...(warnings.length > 0 && { warnings }),
+    ...(warnings.length > 0 && { warnings: warnings.filter(isNoRepeat) }),
     value: null,
   }
 }
+
+type ResultWarning = NonNullable<TaskResultView['warnings']>[number]
+
+/** The final fit of a training finds the same faults in the data as the judged one. */
+const isNoRepeat = (
+  { operator_id: id, code }: ResultWarning,
+  _index: number,
+  all: readonly ResultWarning[],
+): boolean => !all.some((other) => other.code === code && other.operator_id === `final_${id}`)
 
 function readRanking({ plan, tasks }: RunRecord): Pick<TaskResultView, 'ranking'> {
   const operator = plan.operators.findLast(({ algoName }) => algoName === comparisonAlgorithm)

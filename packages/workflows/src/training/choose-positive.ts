@@ -10,7 +10,7 @@ import { isMapping, type JsonObject } from '@celeriac/core'
 import { problemOf } from './training-problems.ts'
 import type { Training } from './training.ts'
 
-interface PositiveSources {
+export interface LabelSources {
   readonly readSample: () => Promise<DatasetPreviewView>
   /** The deployment of the model's serving version, if it has one. */
   readonly readServed: () => Promise<JsonObject | undefined>
@@ -29,7 +29,7 @@ const mostClasses = 20
 export async function choosePositive(
   { evaluate }: TrainBody,
   { trainer, target, params }: Training,
-  { readSample, readServed }: PositiveSources,
+  { readSample, readServed }: LabelSources,
 ): Promise<PositiveChoice | null> {
   const isNamed =
     params['pre_value'] != null ||

@@ -106,9 +106,13 @@ function prepared(
   const read = columns.map(({ name }) => name).filter((name) => learnt.has(name) || mentioned.has(name))
   const withheld = read.filter((name) => !learnt.has(name))
   const { x_cols: _features, ...params } = training.params
+  // Boosting takes text as it is, and would leave an id out again.
+  const ids = features.flatMap(({ name, kind, type }) => (kind === 'id' && type === 'string' ? name : []))
+  const namesIds = ids.length > 0 && 'categorical_cols' in training.trainer.params.properties
+  const categorical = [...new Set([...namesIn(params['categorical_cols']), ...ids])]
   return {
     ...training,
-    params,
+    params: { ...params, ...(namesIds && { categorical_cols: categorical }) },
     columns: read.length === columns.length ? null : read,
     withheld,
     transforms: planPreparation({ ...training, takes }, features, [...labelsOf(training), ...withheld]),

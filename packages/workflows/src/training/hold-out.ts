@@ -1,7 +1,7 @@
 /** How a training request holds rows out: at random, by remainder, by group or by time. */
 import type { TrainBody } from '@celeriac/contracts'
 import type { DatasetColumn, JsonObject } from '@celeriac/core'
-import { comparisonAlgorithm, type AlgorithmManifest } from '@celeriac/dag'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { textOf, type TrainingSplit } from './training.ts'
 import type { Report } from './training-problems.ts'
 
@@ -33,11 +33,6 @@ export function readHoldOut(
   if (group !== null && time !== null)
     report('contradiction', 'time_col', 'rows are held out by group or by time, not both; remove one of them')
   const isByTime = time !== null || params['splitting'] === 'time'
-  const isRanking = trainer?.algo_name === comparisonAlgorithm
-  // Groups and time decide on their own where a row goes.
-  const keepsCopies = group === null && !isByTime && (body.keep_copies ?? isRanking)
-  if (keepsCopies && Object.hasOwn(trainer?.params.properties ?? {}, 'keep_copies'))
-    params['keep_copies'] ??= true
   const given = typeof body.split === 'number' ? { test: body.split, seed: 0 } : body.split
   if (given === undefined) return { split: null, group, time, params }
   if ('column' in given) {
@@ -51,8 +46,7 @@ export function readHoldOut(
       )
     return { split: given, group, time, params }
   }
-  const together = group === null ? keepsCopies && { keepsCopies } : { group }
-  if (!isByTime) return { split: { ...given, ...together }, group, time, params }
+  if (!isByTime) return { split: { ...given, ...(group !== null && { group }) }, group, time, params }
   // Clients stratify by default, and do not look for a time among the trainer's parameters.
   if (given.stratify !== undefined && body.time_col !== undefined)
     report('contradiction', 'split.stratify', 'the latest rows are held out, so remove stratify')

@@ -11,10 +11,11 @@ import { escapeReferences, type MadeDocument, plainDocument } from './plain-docu
 import { checkTraining, type CheckedTraining } from './check-training.ts'
 import { choosePreparation } from './choose-preparation.ts'
 import { choosePositive, pinChoices } from './choose-positive.ts'
+import { isCountTarget } from './choose-task.ts'
 import { taskStatus } from '../tasks/task-status.ts'
 import { stagesOf } from '../tasks/task-view.ts'
 import { trainDocument, trainSource } from './train-document.ts'
-import { namesIn, type Training } from './training.ts'
+import { hasFinalFit, namesIn, type Training } from './training.ts'
 import { problemOf } from './training-problems.ts'
 import { addTeamSuffix } from '../teams/team-guard.ts'
 
@@ -45,13 +46,21 @@ export async function submitTraining(
   if ('problems' in chosen) throw trainingInvalid(chosen.problems.map(respell))
   const training = withExactParams(chosen.training, given, deps.algorithms)
   const { table_files: tableFiles } = body
-  const made = { ...trainDocument(training, deps.algorithms), ...(tableFiles && { table_files: tableFiles }) }
+  const sample = dataset && training.target !== null ? await sampleOf(dataset).catch(() => null) : null
+  // Both fits must have one task and one positive label, although they see other rows.
+  const params =
+    sample !== null && hasFinalFit(training)
+      ? pinChoices({ ...training, deploy: undefined }, sample)
+      : training.params
+  const made = {
+    ...trainDocument({ ...training, params }, deps.algorithms),
+    ...(tableFiles && { table_files: tableFiles }),
+  }
   const isNamed = (body.name ?? body.deploy?.name) !== undefined
   const document = isNamed ? made : { ...made, name: addTeamSuffix(made.name, deps.teamGuard) }
   const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
   const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
   const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
-  const sample = dataset && training.target !== null ? await sampleOf(dataset).catch(() => null) : null
   const saved = {
     ...training,
     params: sample === null ? training.params : pinChoices(training, sample),
@@ -69,10 +78,13 @@ async function checkWithPositive(
   const checked = checkTraining(body, dataset?.columns ?? null, algorithms)
   if ('problems' in checked || dataset === undefined) return checked
   const { training, warnings } = checked
-  const positive = await choosePositive(body, training, {
+  const sources = {
     readSample: () => sampleOf(dataset),
     readServed: async () => body.deploy && (await store.findModelRoute(body.deploy.name))?.primary.deployment,
-  })
+  }
+  if (await isCountTarget(training, sources, algorithms))
+    return { training: { ...training, params: { ...training.params, task: 'regression' } }, warnings }
+  const positive = await choosePositive(body, training, sources)
   if (positive === null) return checked
   return {
     training: {

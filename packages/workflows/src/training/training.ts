@@ -35,10 +35,13 @@ export type TrainingSplit =
   | Extract<TrainBody['split'], { column: string }>
   | (Extract<TrainBody['split'], { test: number }> & {
       readonly group?: string
-      readonly keepsCopies?: true
       /** Present if the latest rows are held out; null if the rows are already in the order of time. */
       readonly time?: string | null
     })
+
+/** The latest rows say most about tomorrow, so the model that serves must not go without them. */
+export const hasFinalFit = ({ split, deploy }: Pick<Training, 'split' | 'deploy'>): boolean =>
+  deploy !== undefined && split !== null && 'test' in split && split.time !== undefined
 
 /** What is learnt from what, and the parameters that say so to the trainer. */
 export interface Learnt {

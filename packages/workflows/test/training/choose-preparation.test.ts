@@ -58,7 +58,7 @@ async function prepare(given: object, rowCount = rows.length) {
   const plan = planOf(trainSource(training, algorithms))
   expect(plan).toEqual(planOf(dumpDagDocument(trainDocument(training, algorithms))))
   const params = Object.fromEntries(plan.operators.map((operator) => [operator.id, operator.params]))
-  return { steps: training.transforms.map(({ type }) => type), params, warnings }
+  return { steps: training.transforms.map(({ type }) => type), params, warnings, plan }
 }
 
 test('ids, free text and empty columns are left out, and the answer says so', async () => {
@@ -158,4 +158,29 @@ test('a search gets its group column unprepared, and no trainer gets the time co
   const timed = await prepare({ time_col: 'joined' })
   expect(timed.steps).not.toContain('date_parts')
   expect(timed.params).toMatchObject({ split: { time_col: 'joined' }, features: { exclude: ['joined'] } })
+})
+
+test('free text is learnt from if there is nothing else', async () => {
+  const others = ['paid', 'age', 'city', 'street', 'joined']
+  const { params } = await prepare({ exclude: others })
+  expect(params['tfidf']).toMatchObject({ columns: ['note'] })
+})
+
+test('boosting is told to learn from an id that the request names', async () => {
+  const { params } = await prepare({ algorithm: 'algo_local_model_hist_gbdt', features: ['code', 'city'] })
+  expect(params['train']).toMatchObject({ categorical_cols: ['code'] })
+})
+
+test('after a split by time, the earlier fit is judged and one on all rows is deployed', async () => {
+  const { plan, params } = await prepare({ time_col: 'joined', deploy: { name: 'm' } })
+  const sourcesOf = (id: string): string[] =>
+    plan.operators.find((each) => each.id === id)!.inputs.map(({ from }) => plan.operators[from]!.id)
+  const pathTo = (id: string): string[] => [...sourcesOf(id).slice(0, 1).flatMap(pathTo), id]
+  expect(sourcesOf('deploy')).toEqual(['final_train', 'evaluate'])
+  expect(sourcesOf('predict')).toEqual(['split', 'train'])
+  const steps = pathTo('train').slice(2)
+  expect(pathTo('final_train')).toEqual(['read', ...steps.map((id) => `final_${id}`)])
+  for (const id of steps) expect(params[`final_${id}`]).toEqual(params[id])
+  for (const given of [{ time_col: 'joined' }, { deploy: { name: 'm' } }])
+    expect((await prepare(given)).params).not.toHaveProperty('final_train')
 })

@@ -112,8 +112,8 @@ test.each([
   [{ algorithm: ['knn', 'gbdt'] }, ['split', 'train']],
   [{ algorithm: ['knn', 'gbdt'], group_col: 'paid' }, []],
   [{ keep_copies: true }, ['split']],
-  [{}, []],
+  [{}, ['split']],
 ])('%j keeps copies together in %j', (given, expected) => {
   const { operators } = parseDagDocument(trainSource(check(given).training, algorithms), { algorithms }).plan
-  expect(operators.filter(({ params }) => params.keep_copies).map(({ id }) => id)).toEqual(expected)
+  expect(operators.filter(({ defaults }) => defaults?.keepsCopies).map(({ id }) => id)).toEqual(expected)
 })

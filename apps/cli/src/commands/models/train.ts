@@ -36,7 +36,6 @@ interface TrainFlags extends RemoteFlags {
   readonly split?: string
   readonly groupCol?: string
   readonly timeCol?: string
-  readonly keepCopies?: boolean
   readonly evaluate?: boolean
   readonly deploy?: string
   readonly alias?: string
@@ -90,8 +89,11 @@ export const trainCommand: AddCommands = (program, cli) => {
     )
     .option('--split <share>', 'rows to hold out: a fraction (0.2), or column%modulus (ID%5)')
     .option('--group-col <column>', 'hold out whole groups, such as customers; the column is never a feature')
-    .option('--time-col <column>', 'hold out the latest rows by this column of dates or numbers')
-    .option('--keep-copies', 'keep copies of a row on one side of the split (default: in a ranking)')
+    .option(
+      '--time-col <column>',
+      'hold out the latest rows by this column of dates or numbers; --deploy then fits on all rows',
+    )
+    .addOption(new Option('--keep-copies', 'no effect').hideHelp())
     .option('--evaluate', 'evaluate the model even if no rows are held out')
     .option('--no-evaluate', 'skip evaluation')
     .option('--deploy <model>', 'register the model under this name')
@@ -201,7 +203,6 @@ function trainBody(flags: TrainFlags): TrainingRequest {
     split: flags.split === undefined ? undefined : splitOf(flags.split),
     group_col: flags.groupCol,
     time_col: flags.timeCol,
-    keep_copies: flags.keepCopies,
     deploy:
       flags.deploy === undefined
         ? undefined

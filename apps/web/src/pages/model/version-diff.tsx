@@ -10,7 +10,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { readQuery } from '../../api/queries.ts'
-import { deployedText } from '../../models/model-lines.ts'
+import { haveSameRows } from '../../models/model-lines.ts'
 import { Tag } from '../../ui/tag.tsx'
 import { isKnownMeasure, measuresOf } from '../../report/measures.ts'
 import { PositiveLabel } from '../../report/positive-label.tsx'
@@ -132,7 +132,6 @@ function MetricsDiff({ before, after }: Pair) {
       <Tag tone={isBetter ? 'good' : 'bad'}>{t(isBetter ? 'diff.better' : 'diff.worse', { amount })}</Tag>
     )
   }
-  const [oldData, newData] = [deployedText(before, 'data_hash'), deployedText(after, 'data_hash')]
   return (
     <>
       {before.threshold !== after.threshold && (
@@ -152,7 +151,9 @@ function MetricsDiff({ before, after }: Pair) {
         ]}
       />
       {next.size > 0 && ![...next.keys()].some(isKnownMeasure) && <p className="hint">{t('notEvaluated')}</p>}
-      {old.size > 0 && next.size > 0 && oldData !== newData && <p className="hint">{t('diff.otherData')}</p>}
+      {old.size > 0 && next.size > 0 && !haveSameRows(before, after) && (
+        <p className="hint">{t('diff.otherData')}</p>
+      )}
     </>
   )
 }

@@ -1,4 +1,6 @@
+import { withPinnedDefaults } from '@celeriac/core'
 import { expect, test } from 'vitest'
+import { bindParameters, runTimes } from '../../../src/index.ts'
 import { documentWith, parsed } from '../documents.ts'
 import { compile, faults } from '../workflow-documents.ts'
 
@@ -137,4 +139,49 @@ test("keys that begin with x- are the author's own everywhere", () => {
     dag: { ...own, operator_details: details, operator_rels: { a: [{ target: 'b', ...own }] } },
   }
   expect(parsed(documentWith(details, top)).warnings).toEqual([])
+})
+
+/** What the worker of each operator is sent, in a DAG that reads, does `step` and trains. */
+function sendDefaults(step: object, train: object = { target: 'price' }) {
+  const dag = {
+    operator_details: {
+      read: { algo_name: 'read_file', params: { dataset: 1 } },
+      step,
+      train: { algo_name: 'random_forest', params: train },
+    },
+    operator_rels: { read: ['step'], step: [{ target: 'train', source_index: 0 }] },
+  }
+  const plan = planOf({ dag, parameters: { label: { type: 'string', default: 'worth' } } })
+  const head = { id: 'run', context: bindParameters(plan.parameters, {}, runTimes(0)).context }
+  const [, ...sent] = plan.operators.map((each) => withPinnedDefaults({}, each, { plan, head })['defaults'])
+  return { step: sent[0], train: sent[1], params: plan.operators[1].params }
+}
+
+test.each(['standardize', 'scale', 'fill_missing', 'spark_standardize', 'spark_fill_missing'])(
+  '%s is told the label of the trainer, unless it names its columns',
+  (name) => {
+    expect(sendDefaults({ algo_name: name }).step).toMatchObject({ labels: ['price'] })
+    expect(sendDefaults({ algo_name: name }, { target: '${{ parameters.label }}' }).step.labels).toEqual([
+      'worth',
+    ])
+    expect(sendDefaults({ algo_name: name, params: { columns: ['price'] } }).step).toBeUndefined()
+  },
+)
+
+test('a random split keeps copies together, and a trainer prepares its columns', () => {
+  expect(sendDefaults({ algo_name: 'split' }, { target: 'price', features: ['area'] })).toMatchObject({
+    step: { keeps_copies: true, labels: ['price'], features: ['area'] },
+    train: { prepares: true },
+  })
+  for (const params of [{ group: 'g' }, { time: 't' }, { shuffle: false }, { keep_copies: false }])
+    expect(sendDefaults({ algo_name: 'split', params }).step).toBeUndefined()
+})
+
+test.each([
+  ['filter', { op: '!=', value: 'a' }, true],
+  ['spark_filter', { op: 'not_in', value: ['a'] }, true],
+  ['filter', { op: '=', value: '!=' }, undefined],
+])('%s with %j gets keep_missing: %s', (name, condition, expected) => {
+  const step = { algo_name: name, params: { conditions: [{ column: 'c', ...condition }] } }
+  expect(sendDefaults(step).params['keep_missing']).toBe(expected)
 })

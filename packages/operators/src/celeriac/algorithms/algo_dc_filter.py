@@ -8,14 +8,13 @@ import pyarrow as pa
 
 from ..artifacts.views import Filter
 from ..context import Context
-from ..runtime.compat import zip
 from ..spark.columns import column, literal, shape
 from ..spark.lazy import F
 from ..spark.tables import read_table
 from ..spark.view_writer import write_step
 from ..spark.views import TEXT_TESTS, compare, keep_rows
 from ..tabular.columns import is_text, logical_type, require
-from .algo_local_filter import NEGATIONS, list_doubted, operand, warn_of_missing
+from .algo_local_filter import NEGATIONS, operand
 
 if TYPE_CHECKING:
     from pyspark.sql import Column
@@ -25,18 +24,22 @@ def run(ctx: Context) -> None:
     frame, conditions, match = read_table(ctx), ctx.params["conditions"], ctx.params["match"]
     empty = shape(frame)
     require(empty, [each["column"] for each in conditions])
-    met = [is_met(ctx, empty.field(each["column"]), each["op"], each.get("value")) for each in conditions]
-    lenient = [
-        (test | column(each["column"]).isNull()) if each["op"] in NEGATIONS else test
-        for test, each in zip(met, conditions, strict=True)
-    ]
-    if ctx.params["keep_missing"]:  # The steps of a view have no such condition.
-        rows = write_step(ctx, keep_rows(frame, lenient, match), None)
-    else:
-        rows = write_step(ctx, keep_rows(frame, met, match), Filter(conditions, match))
-        warn_of_missing(ctx, keep_rows(frame, lenient, match).count() - rows if list_doubted(ctx) else 0)
+    met = list_tests(ctx, empty)
+    gappy = {each["name"] for each in ctx.table(0).sidecar["columns"] if each.get("nulls") != 0}
+    keeps_gaps = ctx.params["keep_missing"] and any(c["op"] in NEGATIONS and c["column"] in gappy for c in conditions)
+    # The steps of a view have no condition that a gap meets.
+    rows = write_step(ctx, keep_rows(frame, met, match), None if keeps_gaps else Filter(conditions, match))
     ctx.metric("rows", rows)
     ctx.metric("rows_dropped", ctx.table(0).rows - rows)
+
+
+def list_tests(ctx: Context, empty: pa.Table) -> list[Column]:
+    tests = []
+    for each in ctx.params["conditions"]:
+        test = is_met(ctx, empty.field(each["column"]), each["op"], each.get("value"))
+        keeps_gaps = ctx.params["keep_missing"] and each["op"] in NEGATIONS
+        tests.append(test | column(each["column"]).isNull() if keeps_gaps else test)
+    return tests
 
 
 def is_met(ctx: Context, field: pa.Field, op: str, value: Any) -> Column:

@@ -14,7 +14,7 @@ from ..spark.columns import select, shape
 from ..spark.session import session
 from ..spark.tables import write_table
 from ..tabular.columns import require
-from .algo_dc_filter import is_met
+from .algo_dc_filter import list_tests
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame
@@ -45,8 +45,7 @@ def keep_rows(ctx: Context, frame: DataFrame) -> DataFrame:
         return frame
     names = list(dict.fromkeys(each["column"] for each in conditions))
     require_columns(frame, names)
-    empty = shape(select(frame, names))
-    met = [is_met(ctx, empty.field(each["column"]), each["op"], each.get("value")) for each in conditions]
+    met = list_tests(ctx, shape(select(frame, names)))
     return frame.where(functools.reduce(operator.and_ if ctx.params["match"] == "all" else operator.or_, met))
 
 

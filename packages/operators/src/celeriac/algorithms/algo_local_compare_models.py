@@ -5,11 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from ..artifacts import reports
-from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
 from ..execution.scratch import scratch_of
-from ..preparing.labelled_rows import with_label
 from ..validation.fold_review import review_folds
 from ..validation.important_columns import ImportantColumns, shuffle_columns
 from ..validation.measures import chosen_metric
@@ -73,8 +71,8 @@ def _rank_trials(ctx: Context, trials: dict[str, Trial], task: str) -> tuple[str
 def _find_important_columns(ctx: Context, trainer: Trainer, fold: Fold) -> ImportantColumns:
     """Uses held-out rows, because on training rows a column that the model has memorised looks important."""
     with ctx.hold(scratch_of).briefly() as scratch:
-        held = with_label(TableArtifact(fold.held["uri"]).read(), ctx.params["y_col"])
-        return shuffle_columns(trainer.fit(scratch, fold.training, {}), held, ctx.params["weight_col"])
+        model = trainer.fit(scratch, fold.training, {})
+        return shuffle_columns(model, fold.read_held(model, ctx.params["y_col"]), ctx.params["weight_col"])
 
 
 def _draw_charts(ranking: dict[str, Any]) -> list[dict[str, Any]]:

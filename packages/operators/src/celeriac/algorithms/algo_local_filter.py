@@ -33,15 +33,12 @@ TEXT_TESTS = {"contains": pc.match_substring, "starts_with": pc.starts_with, "en
 def run(ctx: Context) -> None:
     ctx.progress(0, 2, "filtering")
     source = ctx.table(0)
-    chunks, lost, keeps_missing = [], 0, bool(ctx.params["keep_missing"])
+    chunks, keeps_missing = [], bool(ctx.params["keep_missing"])
     is_negated = any(each["op"] in NEGATIONS for each in ctx.params["conditions"] or [])
     if keeps_missing and ctx.params["expression"] is not None and not is_negated:
         raise ctx.invalid("keep_missing", "applies only to conditions; in an expression, add OR column IS NULL")
     for batch in read_deciding(ctx):
-        chunks += (chosen := choose_rows(ctx, batch, keeps_missing)).chunks
-        if chosen.null_count and list_doubted(ctx):
-            lost += pc.sum(pc.and_(chosen.is_null(), choose_rows(ctx, batch, True)), min_count=0).as_py()
-    warn_of_missing(ctx, lost)
+        chunks += choose_rows(ctx, batch, keeps_missing).chunks
     keep = pa.chunked_array(chunks, pa.bool_()).fill_null(False).combine_chunks()
     warn_of_rounding(ctx, list_compared_as_floats(ctx), "compare")
     ctx.progress(1, 2, "writing", at_once=True)
@@ -50,22 +47,6 @@ def run(ctx: Context) -> None:
     ctx.progress(2, 2, "written")
     ctx.metric("rows_dropped", source.rows - keep.true_count)
     ctx.metric("dropped_for_missing", sum(chunk.null_count for chunk in chunks))
-
-
-def list_doubted(ctx: Context) -> list[str]:
-    """The columns whose gaps fail a negated condition. In a spreadsheet and in pandas they would meet it."""
-    negated = {each["column"] for each in ctx.params["conditions"] or [] if each["op"] in NEGATIONS}
-    gappy = [each["name"] for each in ctx.table(0).sidecar["columns"] if each.get("nulls") != 0]
-    return [] if ctx.params["keep_missing"] else [name for name in gappy if name in negated]
-
-
-def warn_of_missing(ctx: Context, rows: int) -> None:
-    if rows:
-        names = " or ".join(f'"{name}"' for name in list_doubted(ctx))
-        advice = 'To keep them, turn on "Keep missing values" (keep_missing)'
-        ctx.warn(
-            "missing_dropped", f"{rows} of {ctx.table(0).rows} rows were dropped only for a gap in {names}. {advice}"
-        )
 
 
 def list_compared_as_floats(ctx: Context) -> list[str]:
@@ -89,7 +70,7 @@ def read_deciding(ctx: Context) -> Iterable[pa.Table]:
     return source.batches(list(dict.fromkeys(names)) or shape.column_names[:1])
 
 
-def choose_rows(ctx: Context, table: pa.Table, keeps_missing: bool = False) -> pa.ChunkedArray:
+def choose_rows(ctx: Context, table: pa.Table, keeps_missing: bool) -> pa.ChunkedArray:
     conditions = ctx.params["conditions"] or []
     met = [is_met(ctx, table, each["column"], each["op"], each.get("value")) for each in conditions]
     if keeps_missing:

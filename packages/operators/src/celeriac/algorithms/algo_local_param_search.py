@@ -8,8 +8,10 @@ from typing import Any
 
 from ..artifacts import reports
 from ..artifacts.models import ModelArtifact
+from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..execution.scratch import scratch_of
+from ..learning.own_preparation import store_preparation
 from ..validation.fold_review import review_folds
 from ..validation.measures import chosen_metric, merit
 from ..validation.search_space import candidates
@@ -61,7 +63,11 @@ def final_model(ctx: Context, trainer: Trainer, best: Trial, steps: int) -> Mode
     def report(_current: float, _total: float, message: str) -> None:
         ctx.progress(steps - 1, steps, f"the best on all rows: {message}", at_once=True)
 
-    return trainer.fit(ctx.hold(scratch_of), {"uri": ctx.table(0).uri, "type": "Table"}, best.candidate, report)
+    model = trainer.fit(ctx.hold(scratch_of), {"uri": ctx.table(0).uri, "type": "Table"}, best.candidate, report)
+    if len(model.sidecar.get("transforms") or []) > len(ctx.table(0).transforms):
+        prepared = store_preparation(ctx, TableArtifact(model.sidecar["fitted_on"]))
+        model.sidecar |= {"fitted_on": ctx.outputs.settle(prepared.uri), "transforms": prepared.transforms}
+    return model
 
 
 def trials_chart(ranked: list[Trial], metric: str) -> dict[str, Any]:

@@ -31,14 +31,16 @@ SHARE_COLUMNS = {"stratify": "stratify column", "group_col": "group column", "ti
 def run(ctx: Context) -> None:
     source = ctx.table(0)
     choose = {RATIO: by_ratio, THRESHOLD: by_threshold, MODULO: by_modulo}[ctx.params["split_type"]]
-    first = choose(ctx, deciding_column(ctx, source))
-    write_halves(ctx, pa.chunked_array([pa.array(first)]), split_facts(ctx))
+    table = deciding_column(ctx, source)
+    copies = find_copies(ctx, source)
+    first = choose(ctx, table) if copies is None else by_copies(ctx, copies)
+    write_halves(ctx, pa.chunked_array([pa.array(first)]), split_facts(ctx, copies))
     rows = int(np.count_nonzero(first))
     ctx.metric("first_rows", rows)
     ctx.metric("second_rows", source.rows - rows)
 
 
-def split_facts(ctx: Context) -> dict[str, Any]:
+def split_facts(ctx: Context, copies: np.ndarray | None = None) -> dict[str, Any]:
     """Records a random draw in the lineage, because the parts of two different draws overlap.
 
     The group column is marked, so that later operators do not take it as a feature by default.
@@ -48,7 +50,7 @@ def split_facts(ctx: Context) -> dict[str, Any]:
     if params["split_type"] != RATIO or not params["shuffle"] or params.get("time_col") is not None:
         return facts
     draw = {"seed": params["seed"], "by": params["stratify"], "group": params.get("group_col")}
-    draw |= {"keeps_copies": True} if params.get("keep_copies") else {}
+    draw |= {"keeps_copies": True} if params.get("keep_copies") or copies is not None else {}
     return facts | {"lineage": {"draw": {"of": rows_of(ctx.table(0).sidecar)["within"][0], **draw}}}
 
 
@@ -66,6 +68,26 @@ def share_of(ctx: Context) -> float:
     return ctx.params["ext1"] if ctx.params["ext1"] is not None else 0.8
 
 
+def find_copies(ctx: Context, source: TableArtifact) -> np.ndarray | None:
+    """A key for each row that its copies share, if they are to stay together."""
+    whole = [(source, slice(None))]
+    if ctx.params.get("keep_copies"):
+        return ComparedRows(whole, None, None).find_copies()
+    if not ctx.defaults.get("keeps_copies"):
+        return None
+    labels = ctx.defaults.get("labels", [])
+    compared = (ctx.defaults.get("features"), labels[0]) if len(labels) == 1 else (None, None)
+    return ComparedRows(whole, *compared).find_inflating_copies()
+
+
+def by_copies(ctx: Context, keys: np.ndarray) -> np.ndarray:
+    print("copies of a row stay in the same part")
+    stratify = ctx.params["stratify"]
+    columns = {"copies": keys} | ({"strata": ctx.table(0).read([stratify]).column(0)} if stratify else {})
+    order = np.random.default_rng(ctx.params["seed"]) if ctx.params["shuffle"] else None
+    return whole_groups(pa.table(columns), "copies", share_of(ctx), order, stratify and "strata")
+
+
 def by_ratio(ctx: Context, table: pa.Table) -> np.ndarray:
     """True for round(share * rows) rows, drawn without replacement; per stratum when stratified."""
     share, rows = share_of(ctx), table.num_rows
@@ -74,12 +96,6 @@ def by_ratio(ctx: Context, table: pa.Table) -> np.ndarray:
     random = np.random.default_rng(ctx.params["seed"])
     if (group := ctx.params.get("group_col")) is not None:
         return whole_groups(table, group, share, random if ctx.params["shuffle"] else None, ctx.params["stratify"])
-    whole = [(ctx.table(0), slice(None))]
-    if ctx.params.get("keep_copies") and (keys := ComparedRows(whole, None, None).find_copies()) is not None:
-        stratify = ctx.params["stratify"]
-        columns = {"copies": keys} | ({"strata": ctx.table(0).read([stratify]).column(0)} if stratify else {})
-        order = random if ctx.params["shuffle"] else None
-        return whole_groups(pa.table(columns), "copies", share, order, stratify and "strata")
     first = np.zeros(rows, dtype=bool)
     if not ctx.params["shuffle"]:
         first[: round(share * rows)] = True

@@ -10,7 +10,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.changes import HashedTable
-from ..artifacts.copies import add_occurrence, find_unprepared
+from ..artifacts.copies import ComparedRows, add_occurrence, find_unprepared
 from ..artifacts.model_signature import signature
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
@@ -61,6 +61,10 @@ def _identify_rows(ctx: Context, table: TableArtifact, model: ModelArtifact) -> 
     if not set(names) <= set(trained.schema.names):
         _give_up(ctx, "the model's training rows cannot be traced back to its inputs")
     keys, known = HashedTable(table).hash_rows(names), HashedTable(trained).hash_rows(names)[rows]
+    if ctx.defaults.get("keeps_copies") and not is_grouped:
+        compared = ComparedRows([(table, slice(None))], names, model.sidecar.get("target"))
+        if (copies := compared.find_inflating_copies()) is not None:
+            return copies, copies[np.isin(keys, known)]
     if is_grouped or 10 * len(np.unique(known)) > len(known):
         return keys, known
     # Where a few values make up all rows, each row has a twin. Only occurrences beyond the trained ones are then new.

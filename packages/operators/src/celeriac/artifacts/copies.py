@@ -10,7 +10,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 from numpy.typing import NDArray
 
-from ..tabular.columns import decoded
+from ..tabular.columns import AUTO_CLASSES, decoded
 from .ancestry import load_ancestor, trace_ancestors
 from .changes import HashedTable, hash_cells
 from .partial_reads import GROUP_CELLS
@@ -23,6 +23,8 @@ Part = tuple[TableArtifact, Any]
 MOST_CELLS = 200_000_000
 SCREENED_FROM, SCREENED_ROWS = 100_000, 4_200
 ID_SHARE, FEWEST_DISTINCT = 0.98, 50
+# A twin is usually in the other part, so about twice this share of the held-out rows would be known to the model.
+INFLATING_SHARE, LEAST_SEARCHED = 0.025, 0.002
 
 
 def list_comparable(*tables: TableArtifact) -> list[str]:
@@ -113,6 +115,18 @@ class ComparedRows:
                 keys = self._hash_rows(features)
                 return keys if 2 * pc.count_distinct(keys).as_py() >= pc.count_distinct(whole).as_py() else whole
         return None
+
+    def find_inflating_copies(self) -> Array | None:
+        """As `find_copies`, but None unless there are enough to move a score, among all rows or those of one label."""
+        if not self.may_repeat() or (keys := self.find_copies(LEAST_SEARCHED)) is None:
+            return None
+        is_copy = np.ones(len(keys), bool)
+        is_copy[np.unique(keys, return_index=True)[1]] = False
+        shares = [is_copy.mean()]
+        if self._label and self._distinct.get(self._label[0], 0) <= AUTO_CLASSES:
+            classes = number_keys(self._hash_column(self._label[0]))
+            shares += list(np.bincount(classes, is_copy) / np.bincount(classes))
+        return keys if max(shares) > INFLATING_SHARE else None
 
     def _repeats_beyond_chance(self, names: list[str], keys: Array, least_share: float) -> bool:
         """Where rows are equal by chance, many others differ in just one cell. Copies have no such neighbours."""

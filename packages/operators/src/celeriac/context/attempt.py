@@ -53,6 +53,8 @@ class AttemptContext:
         self.work: dict[str, Any] | None = task.get("work")
         self.algo_name: str = manifest["algo_name"]
         self.datasets: dict[str, dict[str, Any]] = task.get("datasets") or {}
+        # The defaults that the plan has pinned for this operator. A plan from before them has none.
+        self.defaults: dict[str, Any] = (task.get("datasets") or {}).get("defaults", {})
         self.artifact_root: str | None = task.get("artifact_root")
         self.outputs = Outputs(task.get("output_prefix") or "")
         self.spark_connect: dict[str, str] | None = task.get("spark")

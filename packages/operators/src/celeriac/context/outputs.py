@@ -59,11 +59,20 @@ class OutputContext(ProvenanceContext):
         facts: dict[str, Any] | None = None,
     ) -> str:
         """As `write_table`, for the columns `names` that `write(place, facts)` stores; it returns their sidecar."""
-        merged = {**self._inherited(names), **self._inherit_notes(names), **(facts or {})}
-        merged["transforms"] = [*merged.get("transforms", []), *transforms_added]
+        merged = self._describe_table(names, transforms_added, facts or {})
+        return self._written_table(port, write(self._place(port, "Table"), merged))
+
+    def write_own_table(self, name: str, table: pa.Table, transforms_added: Iterable[str]) -> tables.TableArtifact:
+        """Stores a table that is made of input 0 and is no output, and opens it before the commit."""
+        place = self.outputs.place(name)
+        tables.write_table(place, table, self._describe_table(table.column_names, transforms_added, {}))
+        return tables.open_staged(place)
+
+    def _describe_table(self, names: list[str], added: Iterable[str], facts: dict[str, Any]) -> dict[str, Any]:
+        merged = {**self._inherited(names), **self._inherit_notes(names), **facts}
+        merged["transforms"] = [*merged.get("transforms", []), *added]
         merged["lineage"] = self._table_lineage(names) | merged.get("lineage", {})
-        sidecar = write(self._place(port, "Table"), merged | self._created_by())
-        return self._written_table(port, sidecar)
+        return merged | self._created_by()
 
     def may_write_arrow(self, port: int) -> bool:
         """A host that keeps copies of tables shares its store with other hosts, so small files matter more."""

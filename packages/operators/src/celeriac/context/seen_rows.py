@@ -28,7 +28,6 @@ LEAST_COPIED, FEWEST_UNSEEN = 0.05, 30
 LEAST_GAIN, LARGE_GAIN, LEAST_ERROR_SHARE = 0.005, 0.05, 0.08
 SMALL_CELLS, COUNTED_ROWS = 2_000_000, 200_000
 SCORE_NAMES = {"r2": "R²", "auc": "AUC", "accuracy": "accuracy", "recall": "recall"}
-KEEP_COPIES = "set keep_copies: true on {} (train: --keep-copies), or deduplicate first."
 
 
 def find_model(scored: TableArtifact, column: str | None) -> ModelArtifact | None:
@@ -131,7 +130,7 @@ def _judge_copies(ctx: AttemptContext, scored: ScoredRows, keys: Array, is_unsee
     ctx.warn(
         "copied_rows",
         f"{len(keys) - count} of the {len(keys)} held-out rows are copies of training rows. {effect}. "
-        f"To keep copies together, {KEEP_COPIES.format('the split')}",
+        "Deduplicate first, or hold rows out at random with the split operator, which keeps copies together.",
     )
 
 

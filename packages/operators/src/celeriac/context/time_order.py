@@ -50,10 +50,24 @@ def judge_time_order(ctx: AttemptContext, trained: TableArtifact, held: TableArt
 
 def _list_dates(table: TableArtifact) -> Iterator[str]:
     preview = table.sidecar.get("preview", {})
-    first = {name: row[place] for row in preview.get("rows", [])[:1] for place, name in enumerate(preview["columns"])}
+    rows = preview.get("rows", [])
+    shown = {name: [row[place] for row in rows] for place, name in enumerate(preview["columns"] if rows else [])}
     for field in table.schema:
-        if logical_type(field.type) == "datetime" or (is_text(field.type) and _DATE.match(first.get(field.name) or "")):
+        if logical_type(field.type) == "datetime":
             yield field.name
+        elif is_text(field.type):
+            cells = [cell for cell in shown.get(field.name, []) if cell and cell.strip()] or _read_first(
+                table, field.name
+            )
+            # A few cells may hold a word such as "unknown".
+            if 2 * sum(bool(_DATE.match(cell.strip())) for cell in cells) > len(cells):
+                yield field.name
+
+
+def _read_first(table: TableArtifact, name: str) -> list[str]:
+    """The first texts of a column whose preview has none."""
+    head = next(table.batches([name], HEAD_ROWS), None)
+    return [] if head is None else list(decoded(head.column(0)).drop_null()[:20].to_pylist())
 
 
 def _read_times(table: TableArtifact, name: str, rows: int) -> Array:

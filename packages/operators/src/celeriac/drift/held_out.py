@@ -3,17 +3,29 @@
 from __future__ import annotations
 
 import math
+from contextlib import suppress
 
 import numpy as np
 import pandas as pd
 import pyarrow as pa
 
 from ..artifacts.models import ModelArtifact
-from ..artifacts.tables import TableArtifact
+from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
 from ..errors import ArtifactNotFound, InvalidInput
 from ..serving.model_preparation import Preparation
 from .score_histogram import ROWS, Sampler, score_rows
+
+
+def find_judged_model(ctx: Context, model: ModelArtifact) -> ModelArtifact:
+    """The model that input 1 evaluates, if `model` is the same training fitted again on all rows. Otherwise `model`."""
+    with suppress(ArtifactNotFound, KeyError):
+        uri = read_sidecar(ctx.report_input(1)["evaluated"])["model"] if ctx.has_input(1) else model.uri
+        judged = model if uri == model.uri else ModelArtifact(uri)
+        is_alike = all(judged.sidecar.get(key) == model.sidecar.get(key) for key in ("target", "task", "positive"))
+        if is_alike and "imported" not in judged.sidecar and judged.sidecar["rows"] < model.sidecar["rows"]:
+            return judged
+    return model
 
 
 def score_held_out(ctx: Context, model: ModelArtifact, training: TableArtifact, sampler: Sampler) -> np.ndarray | None:
@@ -22,6 +34,8 @@ def score_held_out(ctx: Context, model: ModelArtifact, training: TableArtifact, 
     if "evaluated" not in report or any(w["code"] == "evaluated_on_training_rows" for w in report.get("warnings", [])):
         return None
     try:
+        if (judged := find_judged_model(ctx, model)) is not model:
+            model, training = judged, TableArtifact(judged.sidecar["fitted_on"])
         evaluated = TableArtifact(report["evaluated"])
         if "prediction_column" not in evaluated.sidecar or evaluated.rows == 0:
             return None

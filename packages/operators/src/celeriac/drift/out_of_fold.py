@@ -14,6 +14,7 @@ from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..execution.scratch import Scratch, scratch_of
 from ..manifests import registry
+from ..storage import uris
 from ..validation.upstream import prepared, preparing_steps
 from .bins import choose_cuts, count_bins
 from .score_histogram import ROWS, describe_scores, score_rows
@@ -93,14 +94,19 @@ def _assign_folds(model: ModelArtifact, rows: pa.Table) -> list[np.ndarray]:
 
 def _refit(scratch: Scratch, model: ModelArtifact, table: TableArtifact) -> ModelArtifact:
     params = dict(model.sidecar["params"])
-    if params.get("x_cols"):  # One-hot encoding makes no column for a value that a fold lacks.
-        params["x_cols"] = [name for name in params["x_cols"] if name in table.schema.names]
+    if params.get("x_cols") or _has_own_table(model):  # One-hot encoding makes no column for a value that a fold lacks.
+        params["x_cols"] = [name for name in model.features if name in table.schema.names]
     if params.get("rare_positive"):  # A fold might choose the other label.
         params["pre_value"] = model.sidecar.get("positive")
     if params.get("task") == "auto":
         params["task"] = "regression" if model.is_regression else "classification"
     outputs = scratch.run(model.sidecar["algorithm"], params, {"uri": table.uri, "type": "Table"})
     return ModelArtifact(next(output["uri"] for output in outputs.values() if output["type"] == "Model"))
+
+
+def _has_own_table(model: ModelArtifact) -> bool:
+    """Whether the trainer has prepared its table itself. That table still has the columns that it left out."""
+    return bool(uris.parent(model.sidecar["fitted_on"]) == uris.parent(model.uri))
 
 
 def _thin(table: pa.Table) -> pa.Table:

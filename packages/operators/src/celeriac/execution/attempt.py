@@ -20,6 +20,7 @@ from .cache.attempt import CachedAttempt
 from .cache.key import WatchedContext
 from .error_places import locate
 from .kept_label import review_kept_label
+from .spared_labels import exclude_labels
 
 RESULT_LIMIT_BYTES = 64 * 1024
 
@@ -59,8 +60,10 @@ def _execute(
     ctx.outputs.has_other_writers = not (algorithm.name.startswith("algo_local_") and algorithm.folder is None)
     if manifest.get("executor") == "local" and "positive" in (task["datasets"] or {}).get("serving", {}):
         review_kept_label(ctx)
+    if "labels" in ctx.defaults and "exclude" in ctx.params:
+        exclude_labels(ctx)
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
-        has_new_params = algorithm.name in (PYTHON_STEP, "algo_local_binning")
+        has_new_params = algorithm.name in (PYTHON_STEP, "algo_local_binning", "algo_local_filter")
         stored = params.omit_defaults(manifest["params"], given) if has_new_params else given
         ctx.outputs.task = {"algo_name": algorithm.name, "params": stored, "inputs": task.get("inputs") or {}}
     if manifest.get("executor") == "local" and not task.get("grant"):

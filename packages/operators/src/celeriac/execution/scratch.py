@@ -40,6 +40,7 @@ class Scratch:
         *inputs: Reference | None,
         report: Reporter | None = None,
         warnings: Collection[str] = (),
+        defaults: dict[str, Any] | None = None,
     ) -> dict[str, Reference]:
         """The outputs by port. What the operator prints reaches the log only if its progress is wanted too.
 
@@ -50,6 +51,7 @@ class Scratch:
             "algo_name": algo_name,
             "params": params,
             "skips_verdicts": True,
+            "datasets": {"defaults": defaults} if defaults else {},
             "inputs": {str(port): [wired] for port, wired in enumerate(inputs) if wired},
             "output_prefix": self._prefix(),
         }

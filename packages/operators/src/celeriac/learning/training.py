@@ -32,6 +32,7 @@ from ..tabular.columns import (
 )
 from ..tabular.features import Describe, Feature, plain_feature
 from .default_features import default_features
+from .own_preparation import choose_features, prepare_features
 from .verdicts import judge_training
 
 MAX_CLASSES = 1000
@@ -85,8 +86,10 @@ def training_set(
         print(f"{task}, inferred from the label column")
     y = target_values(table, target) if task == "regression" else class_values(table, target)
     require(shape, names, "feature")
-    judge_training(ctx, names, is_regression=task == "regression")
-    return TrainingSet(*read_features(source, names, describe), y, weights, task)
+    kinds = choose_features(ctx, names)
+    judge_training(ctx, list(kinds), is_regression=task == "regression")
+    names = prepare_features(ctx, kinds)
+    return TrainingSet(*read_features(ctx.table(0), names, describe), y, weights, task)
 
 
 def unlabelled_set(ctx: Context) -> TrainingSet:
@@ -396,7 +399,7 @@ def origin_facts(ctx: Context, features: list[dict[str, str]], library: str, ver
         "params": {name: value for name, value in ctx.params.items() if (name, value) != ("rare_positive", None)},
         "features": features,
         "target": ctx.params.get("y_col"),
-        "fitted_on": source.uri,
+        "fitted_on": ctx.outputs.settle(source.uri),
         "data_hash": source.sidecar.get("data_hash"),
         "rows": source.rows,
         "transforms": source.transforms,

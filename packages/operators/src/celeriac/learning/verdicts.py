@@ -7,6 +7,7 @@ from contextlib import suppress
 from typing import Any
 
 from ..artifacts.tables import TableArtifact
+from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..context.optional_checks import skip_on_error
 from ..context.review import CHECKED, FAILED, LEAKS, SAMPLED
@@ -15,6 +16,7 @@ from ..errors import ArtifactNotFound
 from ..evaluation.baseline import warn_of_many_classes
 from ..tabular.columns import count_labels, is_text
 from .column_origins import count_missing, find_label_sources, locate_unencoded, name_sources
+from .far_values import find_far_values
 from .leaks import SAMPLE_ROWS, find_leaking_pair, find_leaks
 
 SHOWN = 5
@@ -48,6 +50,7 @@ def _judge_places(
         if is_text(table.schema.field(target).type):
             warn_of_similar_labels(ctx, count_labels(table.read([target]).column(0)), target)
             break
+    _warn_of_far_values(ctx, given, places[-1][0], [*([target] if is_regression else []), *places[-1][1]])
     alone: list[str] = []
     state = SAMPLED if given.rows > SAMPLE_ROWS else CHECKED
     for table, names in places:
@@ -67,6 +70,25 @@ def _judge_places(
         asked, them = ("Is this column", "it") if len(columns) == 1 else ("Are these columns", "them")
         advice = f"{asked} known at prediction time? If not, leave {them} out of the features."
         ctx.warn("leaking_feature", " ".join([*findings, advice]), columns=columns[:MOST_COLUMNS])
+
+
+@skip_on_error("the search for far values")
+def _warn_of_far_values(ctx: Context, given: TableArtifact, raw: TableArtifact, names: Sequence[str]) -> None:
+    later = map(read_transform, given.transforms[len(raw.transforms) :])
+    handled = [token for step in later if step.kind == "fill_missing" for token in step.state["tokens"]]
+    if not (found := list(find_far_values(raw, names, handled))):
+        return
+    first, columns = found[0], [each.column for each in found]
+    flags = " ".join(f"--null-tokens={value:.15g}" for value in dict.fromkeys(each.value for each in found))
+    ctx.warn(
+        "far_value",
+        f"{show(first.column)} is {first.value:.15g} in {first.share:.1%} of its rows, and otherwise between "
+        f"{first.least:g} and {first.greatest:g}. "
+        + (f"The same goes for {_list(columns[1:])}. " if len(found) > 1 else "")
+        + f"The model takes that for a real number. If it means a missing value, read the file with {flags} "
+        "(null_tokens), once for each way that the file spells it.",
+        columns=columns[:MOST_COLUMNS],
+    )
 
 
 @skip_on_error("the search for similar labels")

@@ -265,7 +265,9 @@ def _if(condition: Any, value: Any, path: str, schema: dict) -> Iterator[Problem
         yield from check(branch, value, path)
 
 
-_ANNOTATIONS = frozenset({"$schema", "title", "description", "default", "format", "contentMediaType", "then", "else"})
+_ANNOTATIONS = frozenset(
+    {"$schema", "title", "description", "default", "format", "contentMediaType", "then", "else", "deprecated"}
+)
 _RULES: dict[str, Callable] = {
     "type": _type,
     "enum": _enum,

@@ -18,13 +18,17 @@ from ..tabular.batches import filter_batches, rebatch
 class LabelledRows(TableArtifact):
     """A table whose `rows`, `read` and `batches` skip the rows without a label."""
 
-    def __init__(self, uri: str, has_label: pa.ChunkedArray, count: int) -> None:
-        super().__init__(uri)
+    def __init__(self, whole: TableArtifact, has_label: pa.ChunkedArray, count: int) -> None:
+        super().__init__(whole.uri, whole.sidecar)
         self._has_label, self._count = has_label, count
 
     @property
     def rows(self) -> int:
         return self._count
+
+    def narrow(self, other: TableArtifact) -> LabelledRows:
+        """The same rows of a table that was made of this one row by row."""
+        return LabelledRows(other, self._has_label, self._count)
 
     def read(self, columns: Sequence[str] | None = None) -> pa.Table:
         return super().read(columns).filter(self._has_label)
@@ -39,7 +43,7 @@ def leave_out_unlabelled(ctx: Context) -> TableArtifact:
     source = ctx.table(0)
     if missing := count_unlabelled(ctx, source):
         has_label = source.read([ctx.params["y_col"]]).column(0).is_valid()
-        ctx.replace_table(0, LabelledRows(source.uri, has_label, source.rows - missing))
+        ctx.replace_table(0, LabelledRows(source, has_label, source.rows - missing))
     return ctx.table(0)
 
 

@@ -173,6 +173,10 @@ class Outputs:
         """The final URI of the artifact `name` (a port number), valid after the commit."""
         return uris.join(self.home, name)
 
+    def settle(self, uri: str) -> str:
+        """The URI that an artifact has after the commit. Only one of these outputs changes it."""
+        return self.home + uri.removeprefix(self._folder) if uri.startswith(f"{self._folder}/") else uri
+
     def place(self, name: str) -> str:
         """The URI of the directory to write the artifact `name` into."""
         self._is_empty = False

@@ -6,7 +6,7 @@ from ..artifacts.copies import number_keys
 from ..context import Context
 from ..context.optional_checks import skip_on_error
 from ..context.review import CHECKED, COPIES, OVERLAP, PRECEDED, TIME, TOO_LARGE
-from ..context.seen_rows import KEEP_COPIES, LEAST_COPIED, compare_unseen
+from ..context.seen_rows import LEAST_COPIED, compare_unseen
 from ..context.time_order import judge_time_order
 from .folds import compare_rows, cut_by_copies, is_random
 from .trainer import Trainer
@@ -32,7 +32,7 @@ def review_folds(ctx: Context, trainer: Trainer, best: Trial, prefix: str = "") 
 def _judge_copies(ctx: Context, trainer: Trainer, best: Trial) -> None:
     """Repeats the trial on folds that keep copies together, but only if there are enough copies to matter."""
     rows = compare_rows(ctx, base := find_base(ctx)[1])
-    if ctx.params.get("keep_copies") or not rows.may_repeat():
+    if ctx.params.get("keep_copies") or ctx.defaults.get("keeps_copies") or not rows.may_repeat():
         pass
     elif rows.is_too_large:
         ctx.review.settle(TOO_LARGE, COPIES)
@@ -45,6 +45,6 @@ def _judge_copies(ctx: Context, trainer: Trainer, best: Trial) -> None:
             ctx.warn(
                 "copied_rows",
                 f"{copied} of the {len(keys)} rows are copies of others. Folds that keep copies together give {gain}. "
-                f"To get such folds, {KEEP_COPIES.format('this operator')}",
+                "To get such folds, publish the DAG again, without keep_copies: false.",
             )
     ctx.review.settle(CHECKED, COPIES)

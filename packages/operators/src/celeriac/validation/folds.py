@@ -26,6 +26,10 @@ def fold_masks(ctx: Context, table: TableArtifact, *, has_classes: bool) -> Mask
             raise ctx.invalid("keep_copies", "cannot be combined with folds by group or time")
         if (keys := compare_rows(ctx, table).find_copies()) is not None:
             return cut_by_copies(ctx, table, keys, has_classes)
+    elif ctx.defaults.get("keeps_copies") and is_random(ctx):
+        keys = compare_rows(ctx, table).find_inflating_copies()
+        if keys is not None and number_keys(keys).max() >= count - 1:
+            return cut_by_copies(ctx, table, keys, has_classes)
     if ctx.params["time_col"] is not None:
         return _folds_by_time(ctx, table, ctx.params["time_col"])
     if splitting == "time" and group is not None:

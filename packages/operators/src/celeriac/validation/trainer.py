@@ -10,6 +10,7 @@ from ..context import Context, Reporter
 from ..errors import did_you_mean
 from ..execution.scratch import Reference, Scratch
 from ..learning.default_features import default_features
+from ..learning.own_preparation import list_gappy
 from ..learning.training import choose_positive, guessed_task
 from ..learning.verdicts import judge_training
 from ..manifests import params, registry
@@ -45,6 +46,9 @@ class Trainer:
         present = ctx.table(0).schema.names
         self._identifying = set() if features else set(present) - set(default_features(ctx, present))
         self._fixed = columns | ctx.params["params"]
+        # The trainer may be given its features by name, although the user has named none.
+        preparing = {"prepares": True, "named": features, "gappy": list_gappy(ctx.table(0))}
+        self._defaults = preparing if ctx.defaults.get("prepares") else None
         self.has_classes = self._settle_task() == "classification"
         self._settle_positive()
 
@@ -95,7 +99,9 @@ class Trainer:
             given["x_cols"] = names
         if report is None and "n_jobs" in given:
             given["n_jobs"] = 1
-        return ModelArtifact(scratch.run(self.name, given, table, report=report)["0"]["uri"])
+        passed = ("columns_left_out",) if report else ()
+        made = scratch.run(self.name, given, table, report=report, warnings=passed, defaults=self._defaults)
+        return ModelArtifact(made["0"]["uri"])
 
     def _features(self, table: TableArtifact) -> list[str] | None:
         """None leaves the choice to the trainer."""

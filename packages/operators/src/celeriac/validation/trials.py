@@ -7,15 +7,18 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 import numpy as np
+import pyarrow as pa
 
 from ..artifacts import reports
 from ..artifacts.lineage import rows_of
+from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
 from ..context.leakage import find_in_folds
 from ..errors import InvalidInput, InvalidParams, OperatorError
 from ..evaluation.baseline import Comparison, average_folds, judge
 from ..execution.scratch import Reference, scratch_of
+from ..learning.own_preparation import prepare_like
 from ..preparing.labelled_rows import count_unlabelled, with_label
 from ..runtime.processors import usable_jobs
 from .folds import Masks, fold_masks
@@ -29,6 +32,11 @@ class Fold(NamedTuple):
     number: int
     training: Reference
     held: Reference
+
+    def read_held(self, model: ModelArtifact, target: str | None) -> pa.Table:
+        """The held-out rows that have a label, as a model of this fold takes them."""
+        rows = with_label(TableArtifact(self.held["uri"]).read(), target)
+        return prepare_like(model, TableArtifact(self.training["uri"]), rows)
 
 
 class Outcome(NamedTuple):
@@ -171,7 +179,7 @@ def _try(ctx: Context, trainer: Trainer, candidate: dict[str, Any], fold: Fold) 
     try:
         with ctx.hold(scratch_of).briefly() as scratch:
             model = trainer.fit(scratch, fold.training, candidate)
-            held = with_label(TableArtifact(fold.held["uri"]).read(), ctx.params["y_col"])
+            held = fold.read_held(model, ctx.params["y_col"])
             truth = read_truth(model, held, ctx.params["y_col"], ctx.params["weight_col"])
             metrics, comparison = measure_with_baseline(model, model.matrix(held), truth)
             return Outcome(

@@ -88,6 +88,9 @@ def fields_of(task: dict[str, Any], algorithm: registry.Algorithm, params: dict[
     manifest, wired = algorithm.manifest, task.get("inputs") or {}
     fields = {"algorithm": algorithm.name, "code": digest([algorithm.source_hash, manifest])}
     fields |= {f"params.{name}": _short(value, name) for name, value in params.items()}
+    # The labels that a step spares are in its parameter `exclude` by now.
+    if "exclude" not in params and (defaults := (task.get("datasets") or {}).get("defaults")):
+        fields["defaults"] = digest(defaults)
     for data_id in _dataset_ids(manifest, params):
         # The URI of a data set holds the hash of its file, and the rest of the pin says how that is read.
         pin = (task.get("datasets") or {}).get(data_id)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
@@ -28,6 +28,7 @@ from .databases import WRITE_SQL, bind_values, read_sql_call
 from .references import Filler
 from .requirements import check_requirements
 from .supplied import Inputs, add_values, store_result, suggest_result
+from .training_defaults import Operator, find_training_defaults
 from .user_code import list_bypassed_mocks
 from .workspace import Workspace
 
@@ -48,6 +49,7 @@ class Attempts:
     connections: Mapping[str, Definition]
     # The connections that `write_sql` may write to, besides those to SQLite. Any other may be a real database.
     writable: set[str]
+    nodes: Mapping[str, Node]
 
     def run(self, name: str, node: Node, wired: Json, look_up: Callable[[str], Any]) -> Json:
         """Raises CeleriacError if the caller must supply something, or else the operator's error."""
@@ -63,6 +65,8 @@ class Attempts:
             for default in _TRUE_BY_DEFAULT & manifest.get("params", {}).get("properties", {}).keys():
                 if params.get(default) is None:
                     params[default] = True
+            if any(each.get("op") in ("!=", "not_in") for each in _list_conditions(algo_name, params)):
+                params["keep_missing"] = params.get("keep_missing") is not False
         if (key := name if name in self.inputs.results else node.id) in self.inputs.results:
             given = self.inputs.results[key]
             given = given(arguments) if callable(given) else given
@@ -93,11 +97,27 @@ class Attempts:
             raise _ask_for_result(node, f"{mocked} is replaced here, but {name} would import the real one, as in a run")
         self._load_datasets(name, manifest, params)
         connections = self._load_connections(name, list_connection_names(params)) if algo_name == _PYTHON else None
+        defaults = find_training_defaults((manifest, params), self._list_downstream(node, look_up))
         try:
             with check_requirements(name, node):
-                return self.workspace.execute(name, algo_name, params, wired, connections)
+                return self.workspace.execute(name, algo_name, params, wired, connections, defaults)
         except NotYet as wait:
             raise _ask_for_result(node, f"{name} called ctx.not_yet({str(wait)!r}), and a test does not wait") from None
+
+    def _list_downstream(self, start: Node, look_up: Callable[[str], Any]) -> Iterator[Operator]:
+        """Nearest first. A parameter that needs the value of another operator stays as it is written."""
+        reached = [start]
+        for upstream in reached:
+            for node in self.nodes.values():
+                is_next = any(source is upstream for source, _ in node.sources.values())
+                if not is_next or any(node is each for each in reached):
+                    continue
+                reached.append(node)
+                manifest, params = find_manifest(node.details.get("algo_name", "")), {}
+                for key, value in node.details.get("params", {}).items():
+                    is_known = "${{ parameters." in str(value) and not re.search(r"{{ (operators|item)\b", str(value))
+                    params[key] = Filler(look_up).fill(value) if is_known and key != "code" else value
+                yield manifest, _rename_params(manifest, params) if manifest else params
 
     def _run_sql(self, name: str, node: Node, algo_name: str, params: Json, wired: Json) -> Json:
         key = str(params.get("connection")).lower()
@@ -149,6 +169,11 @@ class Attempts:
                         f"{name} reads data set {wanted}; supply it, as in test(inputs={{{wanted!r}: frame}})"
                     )
                 self.workspace.add_dataset(wanted, self.inputs.datasets[str(wanted)])
+
+
+def _list_conditions(algo_name: str, params: Json) -> list[Json]:
+    conditions = params.get("conditions") if algo_name == "algo_local_filter" else None
+    return [each for each in conditions if isinstance(each, dict)] if isinstance(conditions, list) else []
 
 
 def _answer_last_value(params: Json, value: object) -> Json:

@@ -56,7 +56,7 @@ class Walk:
         self._workspace = Workspace([node.bundle for node in self._nodes.values() if node.bundle], self._fixed.context)
         defaults = {"frames": content.get("frames", "pandas"), "list_answers": True}
         names = {name.lower() for name in ([writable] if isinstance(writable, str) else writable)}
-        self._attempts = Attempts(self._workspace, supplied, defaults, connections, names)
+        self._attempts = Attempts(self._workspace, supplied, defaults, connections, names, self._nodes)
         self._outcomes: dict[str, Outcome] = {}
         for node in self._nodes.values():
             if source := self._find_source(node.details.get("for_each")):

@@ -54,7 +54,13 @@ class Workspace:
         self._datasets[str(dataset_id)] = {"uri": uris.from_path(path), "is_raw": isinstance(data, str | os.PathLike)}
 
     def execute(
-        self, name: str, algo_name: str, params: Json, inputs: Json | None = None, connections: Json | None = None
+        self,
+        name: str,
+        algo_name: str,
+        params: Json,
+        inputs: Json | None = None,
+        connections: Json | None = None,
+        defaults: Json | None = None,
     ) -> Json:
         """Returns the result as a worker sends it, and raises whatever the operator raises."""
         plain, form = encode(params)
@@ -68,7 +74,7 @@ class Workspace:
             "inputs": inputs or {},
             "output_prefix": uris.from_path(self.folders[name] / "1"),
             "artifact_root": uris.from_path(self._root),
-            "datasets": self._datasets,
+            "datasets": self._datasets | ({"defaults": defaults} if defaults else {}),
             "context": self.context,
             "item_lists": self.item_lists.get(name),
             "connections": connections,
