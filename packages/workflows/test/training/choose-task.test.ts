@@ -7,7 +7,7 @@ const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])
 const bell = [1, 5, 14, 29, 46, 59, 62, 56, 45, 32, 20, 12, 6, 3, 1]
 const flat = bell.map(() => 20)
 
-function isCount(name: string, counts: number[], { params = {}, served = undefined } = {}) {
+function isCount(name: string, counts: number[], { params = {}, served } = {}) {
   const rows = counts.flatMap((count, value) => Array.from({ length: count }, () => [String(value)]))
   const sample = { columns: describeColumns([{ name, type: 'integer', nulls: 0 }], rows) }
   const training = { trainer: algorithms.get('hist_gbdt'), target: name, params }
