@@ -21,6 +21,7 @@ VERDICTS: Final = (
     "similar_labels",
     "target_changed",
     "worse_than_serving",
+    "rows_in_doubt",
     "join_matched_nothing",
     "join_keys_differ",
     "join_repeats_rows",

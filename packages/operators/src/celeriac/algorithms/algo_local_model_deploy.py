@@ -37,6 +37,8 @@ from ..steps.outside_files import watch_files
 from ..steps.probing import list_differences
 from ..storage.strict_json import dumps
 from ..tabular.columns import label_text
+from ..takeover.comparison import compare_with_pinned
+from ..takeover.trainings import has_logged_label
 from ..transforms import Transform
 from ..transforms.python_step import PythonStep
 
@@ -101,18 +103,21 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     if model.is_regression:
         with suppress(ArtifactNotFound):
             lineage |= describe_label_range(read_sidecar(model.sidecar["fitted_on"]), model.sidecar.get("target"))
+    evaluated = ctx.report_input(1).get("evaluated") if ctx.has_input(1) else None
     verify(
         model,
         chain,
         sample,
         max(TOLERANCE, ctx.params["tolerance"]) if "imported" in model.sidecar else ANSWER_TOLERANCE,
     )
+    stored = lineage | ({"evaluated": evaluated} if evaluated else {})
     written: list[tuple[Deployment, list[pa.Table]]] = []
     uri = ctx.write_deployment(
-        0, lambda place: written.append(write(ctx, place, model, chain, raw, lineage, sample, hash_files))
+        0, lambda place: written.append(write(ctx, place, model, chain, raw, stored, sample, hash_files))
     )
     report = check_serving(*written[0], interpreter, model, chain, ctx.params["tolerance"])
     checked: dict[str, Any] = {"serving_check": report, **review, **describe_purpose(model, raw)}
+    checked |= compare_with_pinned(ctx, model, evaluated, sampler)
     if announce(ctx, report):
         checked |= {"alias": None, "held": {"alias": ctx.params["alias"], "reason": "serving_mismatch"}}
     ctx.deployment(description(ctx, uri, lineage | checked))
@@ -127,6 +132,7 @@ def describe_purpose(model: ModelArtifact, raw: TableArtifact) -> dict[str, Any]
         "task": None if model.is_custom else model.sidecar["task"],
         "positive": None if model.positive is None else label_text(model.positive),
         "rows_hash": rows_hash,
+        **({"has_logged_label": True} if has_logged_label(model) else {}),
     }
 
 

@@ -20,6 +20,7 @@ from ..artifacts.model_signature import describe_type, output_signature
 from ..context import Context
 from ..drift.input_histograms import MAX_INPUTS, build_input_histograms, note_categories
 from ..drift.score_histogram import ROWS, answers_labels, build_score_histogram, score_rows
+from ..drift.spaced_rows import SpacedRows
 from ..errors import InvalidInput, did_you_mean
 from ..imported.formats import read_model
 from ..imported.input_columns import type_of
@@ -38,6 +39,7 @@ from ..serving.importing.sparse_training import require_dense_training
 from ..steps.outside_files import watch_files
 from ..storage import storage, uris
 from ..tabular.columns import label_text
+from ..takeover.comparison import compare_with_pinned
 from .algo_local_model_deploy import description, library_versions, store_threshold, verify
 
 STORED_ROWS = 50
@@ -118,7 +120,9 @@ def run(ctx: Context) -> None:
             ctx.warn("outside_files", finding["message"])
 
     ctx.progress(2, 3, "packing", at_once=True)
-    ctx.deployment(description(ctx, ctx.write_deployment(0, write), facts))
+    uri = ctx.write_deployment(0, write)
+    facts["positive"] = None if model.positive is None else label_text(model.positive)
+    ctx.deployment(description(ctx, uri, facts | compare_with_pinned(ctx, model, None, SpacedRows())))
     checked = "a made-up row" if sample is None else f"{rows.num_rows} rows"
     print(f"packed {facts['name']}: {predictor.algorithm}, {rows.num_columns} inputs, tried on {checked}")
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from ..artifacts.models import ModelArtifact
-from ..artifacts.tables import TableArtifact
+from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
-from ..errors import SoftTimeLimitExceeded
+from ..errors import ArtifactNotFound, SoftTimeLimitExceeded
+from ..evaluation.baseline import LEAST_SKILL, USEFUL_AUC
 from ..manifests import registry
 from ..preparing.labelled_rows import with_label
 from ..serving.model_preparation import Preparation
@@ -37,6 +38,8 @@ def review_model(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[s
         # The evaluation takes precedence over the folds, because it measures the final model at its threshold.
         doubts = [each for each in doubts if each["code"] != "no_better_than_baseline"]
     doubts += [each for each in _read_doubts(report) if each not in doubts]
+    if _is_useful(model, report):
+        doubts = [each | {"is_minor": True} if each["code"] == "no_better_than_baseline" else each for each in doubts]
     try:
         important = _find_important_columns(ctx, model, report, sampler)
     except SoftTimeLimitExceeded:
@@ -46,11 +49,27 @@ def review_model(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[s
         important = []
     review = {
         "doubts": doubts,
-        "on_doubt": "hold" if ctx.params["on_doubt"] == "hold" else None,
         "important_columns": important,
         "is_optimistic": any(each["code"] in SPLIT_FAULTS for each in report.get("warnings", [])),
     }
     return {name: value for name, value in review.items() if value}
+
+
+def _is_useful(model: ModelArtifact, report: dict[str, Any]) -> bool:
+    """Whether the model beats every constant that could be served in its place, although its evaluation warns.
+
+    A model of a rare event ranks well, and never answers the event. Later rows have a mean that nobody knew beforehand.
+    """
+    metrics = (model.sidecar.get("metrics") or {}) | report.get("metrics", {})
+    if not model.is_regression:
+        return bool((metrics.get("auc") or metrics.get("cv_auc") or 0) >= USEFUL_AUC)
+    try:
+        scored = read_sidecar(report["evaluated"])
+        tables, target = (scored, read_sidecar(read_sidecar(scored["model"])["fitted_on"])), model.sidecar["target"]
+        held, trained = (next(each["mean"] for each in table["columns"] if each["name"] == target) for table in tables)
+        return bool(metrics["rmse"] ** 2 <= (1 - LEAST_SKILL) * (metrics["baseline_rmse"] ** 2 + (held - trained) ** 2))
+    except (ArtifactNotFound, KeyError, StopIteration, TypeError):
+        return False
 
 
 def _read_doubts(sidecar: dict[str, Any]) -> list[dict[str, Any]]:

@@ -44,6 +44,7 @@ def list_warnings(view: Json, relocate: Relocate = lambda _, text: text) -> list
     warnings += [
         (held["operator_id"], f"{held['model']} version {held['version']} got no alias ({held['reason']})")
         for held in view.get("held_versions", [])
+        if not held.get("needs_consent")  # Its operator has the warning that says why.
     ]
     return [f"{name}: {relocate(name, message)}" for name, message in warnings]
 

@@ -66,6 +66,11 @@ class Run(Displayed):
         return list_warnings(self._read(), self._relocate)
 
     @property
+    def held_versions(self) -> list[Json]:
+        """The model versions that the run registered without letting them serve."""
+        return list(self._read().get("held_versions", []))
+
+    @property
     def model(self) -> Model:
         """The model version that the run registered, or the last one of several."""
         model = (self._transport.get(route("tasks", self.id))["result"] or {}).get("model")
