@@ -11,6 +11,7 @@ export const exitCodes = {
   },
   invalid: { code: 4, meaning: 'the DAG document, data set or row is invalid; all problems are listed' },
   conflict: { code: 5, meaning: 'conflict with the current state (run already finished, id already in use)' },
+  held: { code: 6, meaning: 'the run succeeded, but its model version is held and does not serve' },
   unavailable: { code: 69, meaning: 'the server, broker or database is unreachable or overloaded' },
   internal: { code: 70, meaning: 'a bug in Celeriac' },
   denied: { code: 77, meaning: 'the token or password is missing or wrong, or lacks permission' },

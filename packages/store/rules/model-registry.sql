@@ -37,31 +37,7 @@ BEGIN
 END
 $$;
 
--- Whether a new version would take the alias of a version without doubts, or take its place as the newest one, which serves
--- if there is no champion. The caller holds the lock of the row in "models".
-CREATE FUNCTION displaces_sound_version(p_name text, p_alias text) RETURNS boolean
-LANGUAGE plpgsql
-SET enable_seqscan = off
-SET enable_sort = off
-SET jit = off
-AS $$
-DECLARE
-	v_holder int;
-	v_newest int;
-BEGIN
-	SELECT a.version INTO v_holder FROM model_aliases a WHERE a.name = p_name AND a.alias = p_alias;
-	IF NOT EXISTS (SELECT 1 FROM model_aliases a WHERE a.name = p_name AND a.alias = 'champion') THEN
-		SELECT v.version INTO v_newest FROM model_versions v
-		WHERE v.name = p_name AND v.archived_at IS NULL AND v.deployment -> 'held' IS NULL
-		ORDER BY v.version DESC LIMIT 1;
-	END IF;
-	RETURN EXISTS (
-		SELECT 1 FROM model_versions v
-		WHERE v.name = p_name AND v.version IN (v_holder, v_newest) AND v.deployment -> 'doubts' -> 0 IS NULL
-	);
-END
-$$;
-
+-- A version that has objections is held if it would serve. As a candidate beside a champion, it only gets a warning.
 CREATE FUNCTION hold_model_version() RETURNS trigger
 LANGUAGE plpgsql
 SET enable_seqscan = off
@@ -69,27 +45,29 @@ SET enable_hashjoin = off
 SET enable_mergejoin = off
 AS $$
 DECLARE
-	v_reason text;
-	v_consent jsonb := '{}';
+	v_objections jsonb := list_objections(NEW);
+	v_hold jsonb;
 BEGIN
-	SELECT find_hold_reason(NEW.name, NEW.alias, r) INTO v_reason FROM runs r WHERE r.id = NEW.run_id;
-	IF v_reason IS NULL AND NEW.deployment ->> 'on_doubt' = 'hold' AND NEW.deployment -> 'doubts' -> 0 IS NOT NULL
-		AND NEW.deployment -> 'held' IS NULL AND displaces_sound_version(NEW.name, NEW.alias) THEN
-		v_reason := 'doubtful';
+	IF v_objections <> '[]' THEN
+		NEW.deployment := NEW.deployment || jsonb_build_object('objections', v_objections, 'sound_version', (
+			SELECT CASE WHEN is_in_doubt(v.deployment) THEN v.deployment -> 'sound_version' ELSE to_jsonb(v.version) END
+			FROM model_versions v WHERE v.name = NEW.name AND v.version = find_serving_version(NEW.name)
+		));
 	END IF;
-	-- Released clients refuse a run that has an unknown reason.
-	IF review_model_version(NEW, v_reason IS NOT NULL OR NEW.deployment ? 'held') THEN
-		v_reason := 'doubtful';
-		v_consent := '{"needs_consent": true}';
+	SELECT jsonb_build_object('reason', reason) INTO v_hold
+	FROM runs r, find_hold_reason(NEW.name, NEW.alias, r) reason WHERE r.id = NEW.run_id AND reason IS NOT NULL;
+	IF v_hold IS NULL AND v_objections <> '[]' AND NOT NEW.deployment ? 'held' AND (
+		NEW.alias = 'champion' OR NOT EXISTS (SELECT 1 FROM model_aliases a WHERE a.name = NEW.name AND a.alias = 'champion')
+	) THEN
+		v_hold := '{"reason": "doubtful", "needs_consent": true}';
 	END IF;
-	IF v_reason IS NULL THEN
-		RETURN NEW;
+	IF v_hold IS NOT NULL THEN
+		NEW.deployment := NEW.deployment || jsonb_build_object('alias', NULL, 'held', v_hold || jsonb_build_object('alias', NEW.alias));
+		NEW.alias := NULL;
+		-- commit_batch has already cleared the alias column of the version that keeps the alias.
+		PERFORM mirror_model_aliases(NEW.name);
 	END IF;
-	NEW.deployment := NEW.deployment
-		|| jsonb_build_object('alias', NULL, 'held', jsonb_build_object('alias', NEW.alias, 'reason', v_reason) || v_consent);
-	NEW.alias := NULL;
-	-- commit_batch has already cleared the alias column of the version that keeps the alias.
-	PERFORM mirror_model_aliases(NEW.name);
+	PERFORM announce_model_version(NEW);
 	RETURN NEW;
 END
 $$;

@@ -74,6 +74,21 @@ const driftingVersions: Statement = {
     order by began_at`,
 }
 
+// Index: `model_versions_version_key`. A later version that was not held settles the matter, and so does a promotion.
+const heldModels: Statement = {
+  name: 'list_held_models',
+  text: `
+    select m.name, v.version, v.run_id as "runId", v.operator_id as "operatorId", ${epochMsText('v.created_at')} as "heldAt",
+      v.deployment #>> '{objections,0,code}' as code, v.deployment #>> '{objections,0,message}' as message
+    from models m, lateral (
+      select * from model_versions v
+      where v.name = m.name and (v.deployment -> 'held' is null or v.deployment #> '{held,needs_consent}' is not null)
+      order by v.version desc limit 1
+    ) v
+    where v.deployment ? 'held' and v.deployment ? 'objections' and v.archived_at is null
+    order by v.created_at desc limit $1`,
+}
+
 // Index: `api_tokens_expired`. A monthly job still counts as a use.
 const expiringTokens: Statement = {
   name: 'list_expiring_tokens',
@@ -131,5 +146,6 @@ export const bindAttentionStore = (database: Database): AttentionStore =>
       await db.call(sourceChanges, [dagId, version, JSON.stringify(changes)])
     },
     listChangedSources: (db) => db.call(changedSources),
+    listHeldModels: (db, limit) => db.call(heldModels, [limit]),
     listDriftingVersions: (db) => db.call(driftingVersions),
   })

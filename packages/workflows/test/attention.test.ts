@@ -15,6 +15,7 @@ const withWorseModels = (names: readonly string[]) => ({
       objects.map(({ kind, name }) => ({ kind, name, team: name.split('-')[0] })),
   },
   attentionStore: {
+    listHeldModels: async () => [],
     listDriftingVersions: async () => [],
     findAcknowledgements: async () => [],
     deleteResolvedAcknowledgements: vi.fn<() => Promise<void>>(),

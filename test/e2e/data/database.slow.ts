@@ -110,24 +110,11 @@ async function celeriac(...words: string[]): Promise<string> {
 }
 
 async function promoteChampion(name: string): Promise<RunView[]> {
-  // All three are created before there is a champion. Each competes with the winner of those before it.
-  const ids = []
-  for (const features of [['spend'], ['id'], ['spend', 'distance']])
-    ids.push(await submitTraining(name, features))
-  const [first, worse, better] = [
-    await succeeded(ids[0]!),
-    await succeeded(ids[1]!),
-    await succeeded(ids[2]!),
-  ]
-  expect([first, worse, better].map(({ of }) => [of.champion.state, of.deploy.state])).toEqual([
-    ['skipped', 'succeeded'],
-    ['succeeded', 'skipped'],
-    ['succeeded', 'succeeded'],
-  ])
-  for (const { models, of } of [worse, better]) {
-    expect(models).toMatchObject([{ name, version: 1 }])
-    expect(of.champion_evaluate.metrics.auc).toBe(first.of.evaluate.metrics.auc)
-  }
+  const runs = []
+  for (const features of [['spend', 'distance'], ['distance'], ['spend', 'distance']])
+    runs.push(await succeeded(await submitTraining(name, features)))
+  const [first, worse, better] = runs
+  expect(runs.map(({ held_versions: held }) => held?.length)).toEqual([undefined, 1, undefined])
   expect(better.of.evaluate.metrics.auc).toBeGreaterThan(0.95)
   return [first, worse, better]
 }
@@ -159,7 +146,7 @@ async function scoreThroughCrash(name: string, database: UserDatabase): Promise<
 
   const run = await succeeded(id)
   expect(await textOf(`runs/${id}/operators/store/logs`)).not.toContain('nothing is written again')
-  expect(run.models).toMatchObject([{ name, version: 2 }])
+  expect(run.models).toMatchObject([{ name, version: 3 }])
   return run
 }
 

@@ -38,19 +38,15 @@ async function succeeded(id: string) {
 
 const championIs = (version: number) => [{ reference: 'credit@champion', name: 'credit', version }]
 
-test('only a better model is promoted, and the nightly scores follow it', async () => {
+test('a worse model is held, and the nightly scores follow it', async () => {
   const promote = await init('promote')
   const nightly = `cache: true\n${await init('nightly')}`
 
-  // The second run is created before there is a champion, and waits for the first.
-  const ids = [
-    await submit(promote),
+  const first = await succeeded(await submit(promote))
+  const worse = await succeeded(
     await submit(promote.replace('{ target: next_month }', '{ target: next_month, features: [AGE] }')),
-  ]
-  const [first, worse] = [await succeeded(ids[0]), await succeeded(ids[1])]
-  expect([first.of.champion.state, first.of.deploy.state]).toEqual(['skipped', 'succeeded'])
-  expect([worse.models, worse.of.deploy.state]).toEqual([championIs(1), 'skipped'])
-  expect(worse.of.champion_evaluate.metrics.auc).toBe(first.of.evaluate.metrics.auc)
+  )
+  expect([first.held_versions, worse.held_versions]).toMatchObject([undefined, [{ version: 2 }]])
 
   const before = await succeeded(await submit(nightly))
   expect(before.models).toEqual(championIs(1))
@@ -59,15 +55,13 @@ test('only a better model is promoted, and the nightly scores follow it', async 
   const rival = promote
     .replace('logistic_regression', 'gbdt')
     .replace('algo_name: standardize', 'algo_name: scale')
-  const better = await succeeded(await submit(rival))
-  expect(better.of.champion_evaluate.metrics.auc).toBe(first.of.evaluate.metrics.auc)
-  expect(better.of.deploy.state).toBe('succeeded')
+  expect((await succeeded(await submit(rival))).held_versions).toBeUndefined()
 
   // Full names share the cache with plain ones, but the scores of the old champion are not reused.
   const inFullNames = nightly.replace('read_file\n', 'algo_local_read_file\n').replace('path:', 'uri:')
   const after = await succeeded(await submit(inFullNames))
   expect([after.of.clients.reuse?.kind, after.of.score.reuse?.kind]).toEqual(['hit', 'miss'])
-  expect(await celeriac('status', after.id)).toMatch(/model credit@champion is credit v2[^]* score +predict /)
+  expect(await celeriac('status', after.id)).toMatch(/model credit@champion is credit v3[^]* score +predict /)
 
   await celeriac('rerun', before.id, '--from', 'champion', '--watch')
   const again = await succeeded(before.id)

@@ -13,7 +13,7 @@ afterAll(() => platform?.destroy())
 
 async function celeriac(...words: string[]) {
   const { code, stdout, stderr } = await inProcessCli(platform, ...words, '--json')
-  expect(code, stderr + stdout).toBe(0)
+  expect(code, stderr + stdout).toBe(stdout.includes('"needs_consent"') ? 6 : 0)
   return JSON.parse(stdout)
 }
 
@@ -88,7 +88,7 @@ test('a churn rate that moves from 43 to 47 percent keeps the meaning of the pro
 
 test('train and its saved DAG keep the label, and an input that once had gaps stays optional', async () => {
   const saved = join(platform.scratchDir, 'saved.yaml')
-  const flags = ['--target', 'outcome', '--deploy', 'typed', '--on-doubt', 'warn', '--algorithm']
+  const flags = ['--target', 'outcome', '--deploy', 'typed', '--on-doubt', 'hold', '--algorithm']
   const file = await writeCustomers('typed.csv', 43, { hasGaps: true })
   await celeriac('train', file, ...flags, 'logistic_regression', '--save', saved, '--edition', '2027')
   expect(await readFile(saved, 'utf8')).not.toContain('edition')

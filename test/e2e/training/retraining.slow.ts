@@ -1,4 +1,5 @@
 /** The commands of docs/guide/retraining.md, in a shell, and other files that change from week to week. */
+import { dump, load } from 'js-yaml'
 import { execFile } from 'node:child_process'
 import { mkdir, readFile, symlink, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -58,6 +59,7 @@ test('the guide leads from a file to weekly retraining, an HTTP call and a rollb
   await shell(train)
   await writeRows(file, range(0, 300).map(customer))
   await shell(schedule)
+  await shell(retrain)
   const good = await ask()
   expect([good.model.version, good.predictions[0].predict_result]).toEqual([2, 'churn'])
 
@@ -75,7 +77,7 @@ test('the guide leads from a file to weekly retraining, an HTTP call and a rollb
     .map(customer)
     .map((row) => ({ ...row, churn: row.churn === 'stay' ? 'churn' : 'stay' }))
   await writeRows(file, swapped)
-  await shell(retrain)
+  await expect(shell(retrain)).rejects.toMatchObject({ code: 6, stdout: expect.stringContaining('is held') })
   expect(await ask()).toMatchObject({ model: good.model, predictions: good.predictions })
   await shell(rollback)
   expect((await ask()).model.version).toBe(1)
@@ -85,6 +87,28 @@ async function celeriac(...words: string[]) {
   const { code, stdout, stderr } = await inProcessCli(platform, ...words, '--json')
   expect(code, stderr + stdout.match(/"message": .*/g)).toBe(0)
   return JSON.parse(stdout)
+}
+
+/** Gives a weekly DAG the guard that release 0.6.0 wrote: `deploy` is skipped unless the new model wins on unseen rows. */
+async function addGuard(file: string, name: string): Promise<void> {
+  const written = load(await readFile(file, 'utf8')) as any
+  const { operator_rels: edges, operator_details: operators } = written.dag
+  const { test: share, time, group } = operators.split.params
+  const isNumber = operators.train.params.task === 'regression'
+  const when = isNumber
+    ? 'evaluate.rmse <= champion_evaluate.rmse AND champion_evaluate.rmse < 5 * evaluate.baseline_rmse'
+    : 'evaluate.accuracy >= champion_evaluate.accuracy'
+  edges.split.push({ target: 'champion_predict', source_index: 1 })
+  edges.champion = [{ target: 'split', source_index: 0, target_index: 1 }, 'champion_predict']
+  edges.champion_predict = ['champion_evaluate']
+  Object.assign(operators, {
+    split: { algo_name: 'split_unseen', params: { test: share, time, group } },
+    deploy: { ...operators.deploy, when },
+    champion: { algo_name: 'load_model', params: { model: name } },
+    champion_predict: { algo_name: 'predict' },
+    champion_evaluate: operators.evaluate,
+  })
+  await writeFile(file, dump(written, { flowLevel: 4, skipInvalid: true }))
 }
 
 /** Trains on `first`, and returns a function that runs the weekly DAG on other rows. */
@@ -97,6 +121,7 @@ async function prepare(name: string, first: readonly object[], ...flags: string[
   await writeRows(file, first)
   await celeriac('train', file, '--deploy', name, '--save', saved, ...flags)
   await celeriac('init', 'promote', join(folder, 'weekly'), '--from', saved)
+  await addGuard(promote, name)
   return async (rows: readonly object[], edit = (text: string) => text) => {
     await writeRows(file, rows)
     await writeFile(promote, edit(await readFile(promote, 'utf8')))
@@ -176,6 +201,7 @@ test('a table of few distinct rows still has rows to compare on, and a group tha
   await writeRows(file, range(0, 200).map(coarse))
   await celeriac('train', file, '--target', 'churn', '--deploy', 'coarse', '--save', `${file}.yaml`)
   await celeriac('init', 'promote', platform.scratchDir, '--from', `${file}.yaml`)
+  await addGuard(join(platform.scratchDir, 'retrain-coarse.yaml'), 'coarse')
   await writeRows(file, range(0, 400).map(coarse))
   const { operators } = await celeriac('run', join(platform.scratchDir, 'retrain-coarse.yaml'), '--watch')
   expect(operators.find(({ id }: { id: string }) => id === 'split').metrics.second_rows).toBe(80)

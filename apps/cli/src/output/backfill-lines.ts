@@ -1,5 +1,4 @@
 import type { BackfillView, MissingIntervalsView, RunView } from '@celeriac/contracts/http'
-import { candidateAlias, championAlias } from '@celeriac/core'
 import { shellWord } from '../commands/dags/new-file.ts'
 import type { Io } from '../io.ts'
 import { legible } from './legible.ts'
@@ -94,18 +93,13 @@ const holdTexts = {
   draft: 'it comes from a draft',
   older_due_time: 'a later run has already deployed (a rerun or partial run is as old as its source)',
   serving_mismatch: 'it scores raw rows differently than the DAG did',
-  doubtful: 'it has warnings, and would have replaced a sound version',
+  doubtful: 'its warning speaks against it',
 } as const
 
 /** Explains each model version that the run registered without changing what is served. */
 export const heldVersionLines = ({ held_versions: held = [] }: RunView): string[] =>
-  held.map(({ model, version, alias, reason, needs_consent: isRefused }) => {
-    // A promotion makes a champion, and later candidates would then stop taking over.
-    const command =
-      isRefused && alias !== championAlias
-        ? `alias set ${shellWord(model)} ${shellWord(alias ?? candidateAlias)} ${version}`
-        : `promote ${shellWord(model)} --version ${version}`
+  held.map(({ model, version, alias, reason }) => {
     return legible(
-      `model ${model} v${version} ${alias === null ? 'is not served by default' : `did not become ${alias}`}, because ${isRefused ? 'nobody has agreed to the change' : holdTexts[reason]}; to serve it: celeriac models ${command}`,
+      `model ${model} v${version} ${alias === null || reason === 'doubtful' ? 'is not served by default' : `did not become ${alias}`}, because ${holdTexts[reason]}; to serve it: celeriac models promote ${shellWord(model)} --version ${version}`,
     )
   })

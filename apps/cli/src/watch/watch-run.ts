@@ -71,6 +71,7 @@ export async function followRun(
       isBrief: flags.isBrief,
     })
     if (run.state !== 'succeeded') cli.end('runFailed')
+    else if (run.held_versions?.some((held) => held.needs_consent)) cli.end('held')
     return run
   } catch (cause) {
     if (!signal.aborted) throw cause

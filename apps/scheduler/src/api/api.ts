@@ -1,4 +1,3 @@
-import { askFirstHeader } from '@celeriac/contracts'
 import { AppError, isRole } from '@celeriac/core'
 import { hasArrived } from '@celeriac/runtime/http'
 import type { Intake } from '@celeriac/workflows'
@@ -230,8 +229,7 @@ async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswe
   if (route.takesWork !== true && typeof route.audit !== 'object') return route.handle(input, route.deps)
   const { requestId } = exchange.response.locals
   // Routes that change something log the id of their request.
-  const asked = { requestId, asksFirst: request.headers[askFirstHeader] === '1' }
-  const handle = async (): Promise<RouteAnswer> => route.handle(input, { ...asked, ...route.deps })
+  const handle = async (): Promise<RouteAnswer> => route.handle(input, { requestId, ...route.deps })
   const answered = await (route.takesWork === true ? deps.intake.watch(handle()) : handle())
   await recordChange(route, { params, answered, caller, address }, deps.accounts.audit)
   return answered

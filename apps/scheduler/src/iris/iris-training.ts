@@ -46,6 +46,8 @@ export const irisDocument = (
         id: 'deploy',
         algorithm: 'algo_local_model_deploy',
         params: { name: irisModel, alias: championAlias },
+        // This API promises that its latest training answers.
+        silence: ['target_changed', 'rows_in_doubt'],
         inputs: [{ port: 0, from: clusterStep, fromPort: 0 }],
       },
     ],

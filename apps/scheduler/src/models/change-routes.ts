@@ -97,7 +97,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   defineRoute('POST /api/v1/models/{name}/promote', {
     operationId: 'promoteModel',
     summary: 'Makes a version the champion, which serves requests by default.',
-    description: `Defaults to the version that \`${candidateAlias}\` points to. Its share of canary or shadow traffic ends.`,
+    description: `Defaults to the version that \`${candidateAlias}\` points to. Its share of canary or shadow traffic ends. If the model has no champion, a version that is held with \`needs_consent\` only gets the alias that it was denied, so that later trainings still take over.`,
     access: 'editor',
     ownership: 'model',
     audit: {

@@ -36,8 +36,6 @@ export class ModelSwitch {
     const before = await this.#store.findModel(name)
     if (before === null) return []
     const versions = [...new Set(await request.findTargets(before))].filter((each) => each !== undefined)
-    if (request.isNow === true)
-      return versions.map((version) => `version ${version} was not loaded first; its first requests may fail`)
     const ended = new AbortController()
     const stop = AbortSignal.any([signal, ended.signal])
     try {
@@ -65,6 +63,10 @@ export class ModelSwitch {
     const { name } = request
     const model = await this.#store.findModelVersion({ name, version })
     if (model === null || model.archivedAt !== null) return []
+    // Nothing overrides a known failure to load, until a worker has loaded the version after all.
+    const hasFailed = 'load_error' in model.deployment
+    if (request.isNow === true && !hasFailed)
+      return [`version ${version} was not loaded first; its first requests may fail`]
     const problem = await this.#fleet.warm(model.uri, {
       signal,
       onProgress: (progress) => this.#waiting.set(request, { version, ...progress }),
@@ -74,7 +76,7 @@ export class ModelSwitch {
     if (problem.kind !== 'failed') return [`${text}; its first requests may fail`]
     throw new AppError(
       'CONFLICT_MODEL_NOT_LOADED',
-      `${text}. Nothing was changed; fix the cause, or switch anyway with --now`,
+      `${text}. Nothing was changed; fix the cause${hasFailed ? '' : ', or switch anyway with --now'}`,
       { details: { name, version } },
     )
   }

@@ -42,7 +42,8 @@ export function noticeOf(
   if (run.firing !== undefined) return firingNotice({ id, runId, event, run, createdAt }, run.firing)
   const schedule = run.outdatedSchedule
   const { type, verb: usualVerb } = schedule === undefined ? wording[event] : outdatedWording
-  const verb = event === 'failure' && run.isTimedOut ? 'timed out' : usualVerb
+  const heldVerb = run.heldModel && `did not replace the model ${run.heldModel}`
+  const verb = event === 'failure' && run.isTimedOut ? 'timed out' : (heldVerb ?? usualVerb)
   const approval = run.approval && approvalData(runId, run.approval)
   const operators = run.operators.map((each) => ({
     ...each,
@@ -59,6 +60,7 @@ export function noticeOf(
     ...(run.isTimedOut && { timed_out: true }),
     ...(run.parentRunId !== undefined && { parent_run_id: run.parentRunId }),
     ...(approval && { approval }),
+    ...(run.heldModel !== undefined && { held_model: run.heldModel }),
     ...(schedule !== undefined && { schedule, repair_command: `celeriac repair ${shellWord(schedule)}` }),
     due_at: run.dueAt,
     created_at: isoOf(run.createdAt),

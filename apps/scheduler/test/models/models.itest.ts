@@ -60,13 +60,13 @@ test('a version that failed its serving check does not displace a sound one, and
   expect((await send('POST', at('checked', '/promote'), { version: 1 })).body).not.toHaveProperty('warnings')
 })
 
-test('a doubtful version shows its doubt, and is held only if it asks and would replace a sound one', async () => {
+test('a version that rests on a leak serves only as the first, and shows its doubt', async () => {
   const doubts = [{ code: 'leaking_feature', message: 'delay gives the label away' }]
-  const sound = { name: 'late', alias: 'candidate', on_doubt: 'hold' }
+  const sound = { name: 'late', alias: 'candidate' }
   const serves = async () => (await send('GET', at('late', '/route'))).body.primary.version
   await deploy({ ...sound, doubts })
   await deploy({ ...sound, doubts })
-  expect(await serves()).toBe(2)
+  expect(await serves()).toBe(1)
   await deploy(sound)
   const { runId } = await deploy({ ...sound, doubts, alias: 'champion' })
   expect(await serves()).toBe(3)
@@ -74,9 +74,8 @@ test('a doubtful version shows its doubt, and is held only if it asks and would 
   expect((await send('GET', `/api/v1/runs/${runId}`)).body.held_versions).toMatchObject([
     { reason: 'doubtful' },
   ])
-  await deploy({ name: 'late', alias: 'candidate', doubts })
-  expect(await serves()).toBe(5)
   expect((await send('POST', at('late', '/promote'), { version: 4 })).body.warnings).toEqual([
+    expect.stringContaining('rests on a leak'),
     'version 4 is doubtful: delay gives the label away',
   ])
 })

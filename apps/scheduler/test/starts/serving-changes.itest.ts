@@ -42,90 +42,89 @@ async function aModel(top = {}) {
   await site.call('POST', 'dags', documentOf(name, top))
   return name
 }
-async function deploy(name, deployment, { asks = false, body = {} } = {}) {
+async function deploy(name, deployment, body = {}) {
   site.scripts.set(name, script(name, deployment))
-  const headers = asks ? { 'x-celeriac-ask-first': '1' } : {}
-  const { id } = await site.call('POST', `dags/${name}/runs`, body, undefined, headers)
+  const { id } = await site.call('POST', `dags/${name}/runs`, body)
   const run = await site.waitFor(id, 'succeeded')
   return { ...run, warnings: run.operators.flatMap(({ warnings = [] }) => warnings) }
 }
 const serving = async (name) => (await site.store.findModelRoute(name))?.primary.version
 const rollBack = (name) => site.call('POST', `models/${name}/rollback?now=true`)
 
+const promote = (name, version) => site.call('POST', `models/${name}/promote?now=true`, { version })
+const listed = async (name) =>
+  (await site.call('GET', 'attention')).items.filter(({ subject }) => subject === name)
+const leak = { doubts: [{ code: 'leaking_feature', message: '' }] }
+const useless = { code: 'no_better_than_baseline', message: '' }
+const spoilt = { code: 'rows_in_doubt', message: 'the column "age" has become constant' }
+/** What a worker has found for each version, given as a map from its number. */
+const compared = (found) => ({
+  comparisons: [...found].map(([version, findings]) => ({ version, findings, is_scored: true })),
+})
+
 test.each([
+  ['another target', cost(10), cost(1, { target: 'bmi' }), 'predicts "bmi", but v1 predicts "cost"'],
+  ['another task', cost(10), churn(0.9, { target: 'cost' }), 'is a classification, but v1 is a regression'],
+  ['no target', cost(10), { task: 'clustering' }, 'is a clustering, but v1 is a regression'],
+  ['another target than release 0.5', { params: { y_col: 'cost' } }, churn(0.9), '"churn"'],
+  ['an imported other task', cost(10), { classes: [0, 1] }, 'is a classification'],
+  ['another positive label', churn(0.9), churn(0.9, { positive: 'No' }), '"No", but v1 gives that of "Yes"'],
+  ['other labels', churn(0.9), churn(0.9, { classes: [false, true] }), 'none of the labels'],
+  ['no positive label', churn(0.9), churn(0.9, { classes: ['Maybe', 'No', 'Yes'] }), 'the predicted label'],
+  ['a renamed input', takes({}), takes({ name: 'years' }), 'needs the input "years"'],
+  ['an input of another type', takes({}), takes({ type: 'string' }), '"age" as another type'],
+  ['a newly required input', takes({}), takes({ required: true }), 'requires "age"'],
+  ['an input that takes no null any more', takes({}), takes({ nullable: false }), 'requires "age"'],
   [
-    'another target',
-    cost(10),
-    cost(1, { target: 'bmi' }),
-    'target_changed',
-    'predicts "bmi", but v1 predicts "cost"',
+    'lists in place of text',
+    answers({ type: 'json' }),
+    answers({ type: 'number', list: 2 }),
+    'answers lists',
   ],
-  [
-    'another task',
-    cost(10),
-    churn(0.9, { target: 'cost' }),
-    'target_changed',
-    'is a classification, but v1 is a regression',
-  ],
-  [
-    'no target',
-    cost(10),
-    { task: 'clustering' },
-    'target_changed',
-    'is a clustering, but v1 is a regression',
-  ],
-  ['a version of release 0.5', { params: { y_col: 'cost' } }, churn(0.9), 'target_changed', '"churn"'],
-  ['an import of another task', cost(10), { classes: [0, 1] }, 'target_changed', 'is a classification'],
+  ['text in place of lists', answers({ type: 'number', list: 2 }), answers({ type: 'json' }), 'JSON text in'],
+  ['text in place of numbers', answers({ type: 'number' }), answers({ type: 'string' }), 'is a string, but'],
   [
     'another unit',
     cost(9, { metrics: { baseline_mae: 8_300 } }),
     cost(1, { metrics: { baseline_mae: 100 } }),
-    'target_changed',
     'scale',
   ],
-  ['a lower AUC', churn(0.9), churn(0.8), 'worse_than_serving', 'auc is 0.8, against 0.9.'],
-  ['a higher error', cost(10), cost(15.12345), 'worse_than_serving', 'mae is 15.1, against 10.'],
-  [
-    'the same rows',
-    cost(10, { rows_hash: 'a' }),
-    cost(10, { rows_hash: 'a' }),
-    'same_rows',
-    'exactly the rows of v1',
-  ],
+  ['a lower AUC', churn(0.9), churn(0.8), 'auc is 0.8, against 0.9.'],
+  ['a higher error', cost(10), cost(15.12345), 'mae is 15.1, against 10.'],
   [
     'a loss on the same faulty split',
     cost(10, { is_optimistic: true }),
     cost(20, { is_optimistic: true }),
-    'worse_than_serving',
     'clearly worse',
   ],
-  [
-    'the rows of release 0.5',
-    cost(10, { data_hash: 'a' }),
-    cost(10, { data_hash: 'a', rows_hash: 'b' }),
-    'same_rows',
-    'v1',
-  ],
-])('%s is named', async (_case, first, second, code, text) => {
+  ['rows in doubt', cost(10), cost(5, compared([[1, [spoilt]]])), spoilt.message],
+])('a version with %s is held until it is promoted, and only once', async (_case, first, second, text) => {
   const name = await aModel()
   expect((await deploy(name, first)).warnings).toEqual([])
-  const { warnings } = await deploy(name, second)
-  expect(warnings).toEqual([{ code, message: expect.stringContaining(text) }])
-  expect(warnings[0].message.includes(`celeriac models rollback ${name}`)).toBe(code !== 'same_rows')
+  const { warnings, held_versions: held } = await deploy(name, second)
+  expect(warnings).toMatchObject([{ message: expect.stringContaining(text) }])
+  expect(warnings[0].message).toMatch(/^v2 is held: .*v1 keeps answering.*promote model-\d+ --version 2$/)
+  expect([held[0].needs_consent, await serving(name)]).toEqual([true, 1])
+  // A champion would keep the next training from serving, also after a repeated request.
+  for (const _ of [1, 2]) expect((await promote(name, 2)).aliases).toEqual({ candidate: 2 })
   expect(await serving(name)).toBe(2)
+  expect([(await deploy(name, second)).warnings, await serving(name)]).toEqual([[], 3])
 })
 
 test.each([
   ['noise', churn(0.9), churn(0.88)],
+  ['a model of the prediction log', cost(10), cost(10, { target: 'label', has_logged_label: true })],
   ['a better model', cost(10), cost(5)],
+  ['a harder week that a worker has compared', cost(10), cost(20, compared([[1, []]]))],
   [
     'a tiny loss on many rows',
     churn(0.9, { metrics: { auc: 0.9, rows: 1e8 } }),
     churn(0.9, { metrics: { auc: 0.895, rows: 1e8 } }),
   ],
-  ['the cure of a leak', churn(1, { doubts: [{ code: 'leaking_feature', message: '' }] }), churn(0.8)],
+  ['the cure of a leak', churn(1, leak), churn(0.8)],
   ['the cure of a split', cost(10, { is_optimistic: true }), cost(20)],
-  ['a candidate beside a champion', cost(10, { alias: 'champion' }), churn(0.9)],
+  ['a feature for a useless first version', { ...takes({}), doubts: [useless] }, takes({ name: 'years' })],
+  ['a model of a rare event', churn(0.9), churn(0.9, { doubts: [{ ...useless, is_minor: true }] })],
   [
     'a new label',
     churn(0.9),
@@ -139,35 +138,76 @@ test.each([
     churn(85, { metrics: { auc: 85, rows: 0 } }),
     churn(0, { classes: 7, metrics: { auc: 'x', rows: -1 } }),
   ],
-])('%s gets no warning', async (_case, first, second) => {
+])('%s serves without a warning', async (_case, first, second) => {
   const name = await aModel()
   await deploy(name, first)
-  const run = await deploy(name, second, { asks: true })
-  expect([run.warnings, run.held_versions]).toEqual([[], undefined])
+  const run = await deploy(name, second)
+  expect([run.warnings, run.held_versions, await serving(name)]).toEqual([[], undefined, 2])
 })
 
 test.each([
-  ['another positive label', churn(0.9), churn(0.9, { positive: 'No' }), '"No", but v1 gives that of "Yes"'],
-  ['other labels', churn(0.9), churn(0.9, { classes: [false, true] }), 'none of the labels'],
-  ['no positive label', churn(0.9), churn(0.9, { classes: ['Maybe', 'No', 'Yes'] }), 'the predicted label'],
-  ['a newly required input', takes({}), takes({ required: true }), 'requires "age"'],
-  ['an input that takes no null any more', takes({}), takes({ nullable: false }), 'requires "age"'],
-  [
-    'lists in place of text',
-    answers({ type: 'json' }),
-    answers({ type: 'number', list: 2 }),
-    'answers lists',
-  ],
-  ['text in place of lists', answers({ type: 'number', list: 2 }), answers({ type: 'json' }), 'JSON text in'],
-])('a version with %s is held until somebody agrees, and only once', async (_case, first, second, text) => {
+  [{ rows_hash: 'a' }, { rows_hash: 'a' }],
+  [{ data_hash: 'a' }, { data_hash: 'a', rows_hash: 'b' }],
+])('a version with the rows of the previous one is named, and serves', async (first, second) => {
   const name = await aModel()
-  await deploy(name, first)
-  const { warnings, held_versions: held } = await deploy(name, second)
-  expect(warnings).toEqual([{ code: 'target_changed', message: expect.stringContaining(text) }])
-  expect(warnings[0].message).toContain(`celeriac models alias set ${name} candidate 2`)
-  expect([held[0].needs_consent, await serving(name)]).toEqual([true, 1])
-  await site.call('PUT', `models/${name}/aliases/candidate?now=true`, { version: 2 })
-  expect([(await deploy(name, second)).warnings, await serving(name)]).toEqual([[], 3])
+  await deploy(name, cost(10, first))
+  expect((await deploy(name, cost(10, second))).warnings).toEqual([
+    { code: 'same_rows', message: 'v2 was trained on exactly the rows of v1' },
+  ])
+  expect(await serving(name)).toBe(2)
+})
+
+test.each([[leak], [{ doubts: [useless] }]])('only a first version serves with %j', async (doubts) => {
+  const name = await aModel()
+  for (const more of [doubts, {}, doubts]) await deploy(name, churn(0.9, more))
+  expect(await serving(name)).toBe(2)
+})
+
+test('a version that a predict worker cannot load is held, even as the first', async () => {
+  const name = await aModel()
+  const { warnings } = await deploy(name, cost(10, { load_error: 'cannot be loaded: no module torch' }))
+  expect(warnings).toMatchObject([{ code: 'version_not_loaded', message: expect.stringContaining('torch') }])
+  expect(await serving(name)).toBeUndefined()
+})
+
+test('a version that was promoted despite its hold lets a sound one in, and keeps a spoilt one out', async () => {
+  const name = await aModel()
+  const pins = []
+  await deploy(name, takes({}))
+  await deploy(name, { ...takes({ name: 'years' }), ...compared([[1, [spoilt]]]) })
+  await promote(name, 2)
+  await deploy(name, {
+    ...takes({}),
+    ...compared([
+      [2, [spoilt]],
+      [1, [spoilt]],
+    ]),
+  })
+  expect(await serving(name)).toBe(2)
+
+  const details = {
+    rows: { algo_name: 'sql', params: { query: 'SELECT 1' } },
+    fit: { algo_name: 'linear_regression', params: { target: 'cost' } },
+    pack: { algo_name: 'deploy', params: { name } },
+  }
+  const dag = { operator_rels: { rows: ['fit'], fit: ['pack'] }, operator_details: details }
+  await site.call('POST', 'dags', JSON.stringify({ name: 'sound', dag }))
+  const pack = script(name, {
+    ...takes({}),
+    ...compared([
+      [2, [spoilt]],
+      [1, []],
+    ]),
+  })
+  site.scripts.set('pack', (attempt) => (pins.push(...attempt.datasets.serving.versions), pack()))
+  await site.waitFor((await site.call('POST', 'dags/sound/runs', {})).id, 'succeeded')
+  expect([pins.map(({ version }) => version), await serving(name)]).toEqual([[2, 1], 4])
+})
+
+test('rows in doubt are held although another version has taken over during their run', async () => {
+  const name = await aModel()
+  for (const more of [{}, {}, compared([[1, [spoilt]]])]) await deploy(name, cost(10, more))
+  expect(await serving(name)).toBe(2)
 })
 
 test.each([
@@ -212,32 +252,39 @@ test("a run keeps the label that served when it was created, in a rerun too, and
   expect(Object.fromEntries(sent)).toEqual({ train: 'No', rival: 'No', named: 'Yes', other: null })
 
   await deploy(model, churn(0.9, { positive: 'Yes' }))
-  await site.call('POST', `models/${model}/promote?now=true`, { version: 2 })
+  await promote(model, 2)
   await site.restart()
   sent.clear()
   await site.call('POST', `runs/${id}/rerun`, { from: 'train' })
   await expect.poll(() => sent.get('train'), patience).toBe('No')
 })
 
-test.each(['candidate', 'champion'])('a caller who asks first decides about the %s', async (alias) => {
+test.each(['candidate', 'champion'])('only its alias %s lifts the hold of a version', async (alias) => {
   const name = await aModel()
   await deploy(name, cost(10, { alias }))
-  const run = await deploy(name, churn(0.9, { alias }), { asks: true })
+  const run = await deploy(name, churn(0.9, { alias }))
   expect(run.held_versions).toEqual([expect.objectContaining({ version: 2, alias, needs_consent: true })])
-  expect(run.warnings[0].message).not.toContain('rollback')
-  expect(await serving(name)).toBe(1)
   await site.call('PUT', `models/${name}/aliases/blue?now=true`, { version: 2 })
   expect(await serving(name)).toBe(1)
   await site.call('PUT', `models/${name}/aliases/${alias}?now=true`, { version: 2 })
   expect(await serving(name)).toBe(2)
-  await deploy(name, churn(0.9, { alias }), { asks: true })
+  await deploy(name, churn(0.9, { alias }))
   expect(await serving(name)).toBe(3)
 })
 
-test('a draft is held without a question, and its promotion warns', async () => {
+test('a candidate beside a champion keeps its alias, with a warning', async () => {
+  const name = await aModel()
+  await deploy(name, cost(10, { alias: 'champion' }))
+  const run = await deploy(name, cost(20))
+  expect(run.warnings).toMatchObject([{ message: expect.stringContaining('v2 should not be promoted') }])
+  expect([run.held_versions, await serving(name), await listed(name)]).toEqual([undefined, 1, []])
+  expect((await promote(name)).aliases).toEqual({ candidate: 2, champion: 2 })
+})
+
+test('a draft is held without a warning, and its promotion warns', async () => {
   const name = await aModel()
   await deploy(name, cost(10))
-  const run = await deploy(name, churn(0.9), { asks: true, body: { draft: true } })
+  const run = await deploy(name, churn(0.9), { draft: true })
   expect([run.warnings, run.held_versions[0].needs_consent]).toEqual([[], undefined])
   const { against_serving: finding } = await site.call('GET', `models/${name}/versions/2`)
   expect(finding).toMatchObject({ code: 'target_changed' })
@@ -251,23 +298,41 @@ test('a draft is held without a question, and its promotion warns', async () => 
   expect(await serving(name)).toBe(1)
 })
 
-test('a scheduled run that replaces the model by a worse one needs attention, unless it is silenced', async () => {
-  const name = await aModel()
+test('a held version is notified once to the targets for failures, and listed until the matter is settled', async () => {
+  const name = await aModel({ notify: { on_failure: 'on-call', on_doubt: 'on-call' } })
   await deploy(name, churn(0.9))
   site.scripts.set(name, script(name, churn(0.6)))
-  await site.waitFor((await site.call('POST', `schedules/${name}/trigger`)).run_id, 'succeeded')
-  await expect
-    .poll(async () => (await site.call('GET', 'attention')).items, patience)
-    .toMatchObject([{ kind: 'doubtful_runs', subject: name, code: 'worse_than_serving' }])
+  const { run_id: runId } = await site.call('POST', `schedules/${name}/trigger`)
+  await site.waitFor(runId, 'succeeded')
+  await site.restart()
+  expect(await listed(name)).toMatchObject([
+    { kind: 'held_model', version: 2, run_id: runId, code: 'worse_than_serving' },
+  ])
+  expect((await site.store.listNotifications({ runId, limit: 10 })).items).toMatchObject([
+    { target: 'on-call', run: { heldModel: name, operators: [{ code: 'worse_than_serving' }] } },
+  ])
+  await deploy(name, churn(0.9), { draft: true })
+  expect(await listed(name)).toHaveLength(1)
+  await deploy(name, churn(0.9))
+  expect(await listed(name)).toEqual([])
+  await deploy(name, churn(0.6))
+  await promote(name, 5)
+  expect(await listed(name)).toEqual([])
+})
+
+test('silence accepts one objection, and no other', async () => {
+  const name = await aModel()
+  await deploy(name, churn(0.9))
   await site.call(
     'POST',
     'dags',
     callerOf('quiet', { algo_name: 'sql', params: { query: 'SELECT 1' }, silence: ['worse_than_serving'] }),
   )
-  site.scripts.set('call', script(name, churn(0.3)))
-  const { id } = await site.call('POST', 'dags/quiet/runs', {}, undefined, { 'x-celeriac-ask-first': '1' })
-  expect((await site.waitFor(id, 'succeeded')).operators[0].warnings).toBeUndefined()
-  expect(await serving(name)).toBe(3)
+  for (const more of [{}, leak]) {
+    site.scripts.set('call', script(name, churn(0.3, more)))
+    await site.waitFor((await site.call('POST', 'dags/quiet/runs', {})).id, 'succeeded')
+    expect(await serving(name)).toBe(2)
+  }
 })
 
 test('without a champion, a rollback leaves neither the canary nor a champion in the way', async () => {
@@ -285,7 +350,7 @@ test('without a champion, a rollback leaves neither the canary nor a champion in
 })
 
 test('in any order of trainings and rollbacks, the versions that served form a stack', async () => {
-  const steps = fc.array(fc.constantFrom('candidate', 'candidate', 'champion', 'declined', 'back', 'back'), {
+  const steps = fc.array(fc.constantFrom('candidate', 'candidate', 'champion', 'held', 'back', 'back'), {
     minLength: 8,
     maxLength: 8,
   })
@@ -298,8 +363,8 @@ test('in any order of trainings and rollbacks, the versions that served form a s
       if (action === 'back') {
         if (served.length === 1) await expect(rollBack(name)).rejects.toThrow('CONFLICT_MODEL_NO_PREVIOUS')
         else await rollBack(name).then(() => served.pop())
-      } else if (action === 'declined') {
-        await deploy(name, churn(0.9, { alias: 'champion' }), { asks: true })
+      } else if (action === 'held') {
+        await deploy(name, churn(0.9, { alias: 'champion' }))
         latest++
       } else {
         await deploy(name, cost(10, { alias: action }))

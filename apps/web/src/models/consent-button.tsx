@@ -1,5 +1,3 @@
-import { askFirstHeader } from '@celeriac/contracts/http'
-import { candidateAlias } from '@celeriac/core'
 import { TriangleAlert } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../api/client.ts'
@@ -8,10 +6,7 @@ import { Warnings } from '../run/warnings.tsx'
 import { ActButton } from '../ui/act-button.tsx'
 import { holdOf } from './model-lines.ts'
 
-/** For the requests that start a run, if their result is shown with a `ConsentButton`. */
-export const askFirstHeaders = { [askFirstHeader]: '1' }
-
-/** Asks whether a version may serve although it predicts something else, or is clearly worse. Empty for other versions. */
+/** Promotes a version that is held because something speaks against it. Empty for other versions. */
 export function ConsentButton({ name, version }: { readonly name: string; readonly version: number }) {
   const { t } = useTranslation('models')
   const { data: model } = useRead(requests.getModelVersion(name, version))
@@ -24,7 +19,7 @@ export function ConsentButton({ name, version }: { readonly name: string; readon
       title={t('consent.title', { name, version })}
       meaning={t('consent.meaning')}
       changes="models"
-      act={() => api.setModelAlias(name, held.alias ?? candidateAlias, { version }, {})}
+      act={() => api.promoteModel(name, { version }, {})}
     >
       <Warnings warnings={model.against_serving && [model.against_serving]} />
     </ActButton>

@@ -164,7 +164,6 @@ export function trainBody(
   const name = (choice.dagName ?? '').trim()
   const deploy = {
     name: model,
-    on_doubt: 'hold' as const,
     ...(alias !== '' && { alias }),
     ...(threshold !== '' && { threshold: Number(threshold) }),
   }

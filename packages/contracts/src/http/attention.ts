@@ -25,6 +25,7 @@ const kinds = {
   undelivered_notifications: '`count` notifications did not reach the target `subject`',
   paused_pool: 'the pool `subject` is paused, and holds back `count` operators',
   failing_model: 'the latest `count` predictions of the model `subject` failed at the scheduler that answers',
+  held_model: 'the `version` that the run `run_id` made of the model `subject` is held; `message` says why',
   worse_model: 'the serving version of the model `subject` is worse than on held-out rows',
   drifted_model: 'a version of the model `subject` drifts',
   pending_approvals: '`count` runs of the DAG `subject` wait for a decision',

@@ -77,7 +77,7 @@ export const modelSchema = named(
     against_serving: operatorWarningSchema
       .optional()
       .describe(
-        'Present if it predicts something else than the serving version, or is clearly worse. Absent in lists.',
+        'Present if something speaks against letting it replace the serving version. Absent in lists.',
       ),
     important_columns: importantColumnsSchema.optional(),
     deployment: jsonObjectSchema.describe(

@@ -5,9 +5,6 @@ import { instantSchema, jsonObjectSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 import { formField } from '../value-form.ts'
 
-/** A client sends 1 with a run if it asks about `needs_consent`. Older servers would refuse a field, but ignore a header. */
-export const askFirstHeader = 'x-celeriac-ask-first'
-
 export const operatorStateSchema = z.enum(operatorTaskStates)
 
 export const operatorKindSchema = z

@@ -222,7 +222,7 @@ export const runSchema = named(
             .boolean()
             .optional()
             .describe(
-              'The version would break callers, or it warns of `target_changed` or `worse_than_serving` in a run with the header `x-celeriac-ask-first: 1`. To consent, give the version its `alias`.',
+              'Something speaks against the version, and a warning of its operator says what. To serve it anyway, promote it.',
             ),
         }),
       )

@@ -128,11 +128,12 @@ export const trainBodySchema = named(
         description: proseSchema(2_000).optional(),
         threshold: thresholdSchema.optional(),
         on_doubt: z
-          .enum(['hold', 'warn'])
+          .literal('hold', {
+            error:
+              'a version that something speaks against is always held; remove on_doubt (--on-doubt), and promote such a version',
+          })
           .optional()
-          .describe(
-            '`hold`: a version with warnings does not replace a sound one. Default: `hold` for a list of algorithms, else `warn`.',
-          ),
+          .meta({ deprecated: true, description: 'Has no effect.' }),
       })
       .optional()
       .describe('Registers the model as a new version.'),

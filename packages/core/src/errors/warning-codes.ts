@@ -46,9 +46,11 @@ export const verdicts = {
     'A repeated number lies far from all others, such as -200 among readings from 0 to 12. If it means a missing value, add it to `null_tokens`.',
   similar_labels: 'Labels that differ only by case or padding count as separate classes. Spell them alike.',
   target_changed:
-    'A new version predicts another column, task or set of labels than the serving one, or is held because it would break callers. Follow the message, or deploy it under another name.',
+    'A new version predicts something else than the serving one, or needs other inputs. Promote it once its callers are ready, or deploy it under another name.',
   worse_than_serving:
-    "A new version's held-out score is clearly worse than the serving one's. Check its data, or roll it back.",
+    'A new version is clearly worse than the serving one. Check its data and its parameters, or promote it anyway.',
+  rows_in_doubt:
+    "The serving version collapses on a training's new rows, a column has changed its scale or become constant, or the table is cut short. Fix the rows, or promote the new version if the change is real.",
   join_matched_nothing: 'No row of a join has a match. Check the keys of both tables.',
   join_keys_differ:
     'Many more rows of a join would match if case and padding were ignored. Spell the keys alike.',
@@ -209,7 +211,7 @@ export const warningCodes = {
     same_rows:
       'A new version was trained on exactly the rows of the previous one. If you expected new rows, check its source.',
     version_not_loaded:
-      'A predict worker had not loaded the version when it was registered, so requests to it may fail. Read `celeriac models logs`.',
+      'A predict worker failed to load the version, which is then held, or took too long. Read `celeriac models logs`.',
     serving_mismatch:
       'The served model fails, or scores raw rows differently from the DAG. Move the preparation that the message names into a transform or the model.',
     alias_withheld:

@@ -43,22 +43,39 @@ interface DoubtOrigin {
   readonly sensitivity?: OperatorTask['sensitivity'] | undefined
 }
 
+const hideFindings = ({ findings, ...comparison }: JsonObject): JsonObject => ({
+  ...comparison,
+  findings: (Array.isArray(findings) ? findings : [])
+    .filter(isMapping)
+    .map((finding) => ({ ...finding, message: hiddenText })),
+})
+
 /** A deployment copies its doubts from artifacts, which know nothing of `silence` and `sensitive`. This applies both. */
 export function settleDoubts(
   result: TaskResult,
   findOrigin: (operatorId: string) => DoubtOrigin | undefined,
-  ownSilence: readonly string[] = [],
+  { silence: ownSilence = [], sensitivity }: DoubtOrigin = {},
 ): TaskResult {
+  const compared = result.deployment?.['comparisons']
+  if (sensitivity !== undefined && Array.isArray(compared))
+    result = {
+      ...result,
+      deployment: { ...result.deployment, comparisons: compared.filter(isMapping).map(hideFindings) },
+    }
   // The store compares the version with the serving one, and needs to know which of its warnings to leave out.
   if (result.deployment !== undefined && ownSilence.length > 0)
     result = { ...result, deployment: { ...result.deployment, silence: [...ownSilence] } }
   const copied = result.deployment?.['doubts']
   if (!Array.isArray(copied)) return result
   const doubts = copied.filter(isMapping).flatMap((doubt): JsonObject[] => {
-    const { code, operator_id: id } = doubt
+    const { code, operator_id: id, is_minor: isMinor } = doubt
     const origin = typeof id === 'string' ? findOrigin(id) : undefined
     if (typeof code !== 'string' || [...ownSilence, ...(origin?.silence ?? [])].includes(code)) return []
-    return [origin?.sensitivity === undefined ? doubt : { code, message: hiddenText }]
+    return [
+      origin?.sensitivity === undefined
+        ? doubt
+        : { code, message: hiddenText, ...(isMinor === true && { is_minor: true }) },
+    ]
   })
   return { ...result, deployment: { ...result.deployment, doubts } }
 }

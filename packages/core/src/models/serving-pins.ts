@@ -1,6 +1,6 @@
 /**
  * A retraining keeps the positive label and the optional inputs of the serving version. They are fixed when the run is created and stored among the run's
- * pins, so retries and reruns agree. A version that breaks its callers anyway is held by `review_model_version`.
+ * pins, so retries and reruns agree. A version that breaks its callers anyway is held by `list_objections`.
  */
 import { isMapping, type JsonObject, type JsonValue } from '../encoding/json.ts'
 import type { DagPlan, PlanOperator } from '../plans/plan.ts'
@@ -8,7 +8,7 @@ import type { RunHead } from '../runs/run.ts'
 
 const prefix = 'serving:'
 
-/** The pin holds `positive` for an operator that chooses a positive label, and `gaps` for a deployment. */
+/** The pin holds `positive` for an operator that chooses a positive label, and for a deployment `gaps` and the `versions` to compare with. */
 export const servingPinKey = (operatorId: string): string => prefix + operatorId
 export const isServingPinKey = (key: string): boolean => key.startsWith(prefix)
 

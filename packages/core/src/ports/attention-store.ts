@@ -131,6 +131,18 @@ export interface AttentionStore extends VerdictStore {
   recordSourceChanges(found: SourceChanges): Promise<void>
   /** Lists the live versions that have changes, by name. Archived DAGs are left out. */
   listChangedSources(): Promise<readonly (SourceChanges & { readonly name: string })[]>
+  /** Lists the models whose latest deployment is held because something speaks against it, newest first. */
+  listHeldModels(limit: number): Promise<
+    readonly {
+      readonly name: string
+      readonly version: number
+      readonly runId: string
+      readonly operatorId: string
+      readonly heldAt: Instant
+      readonly code: string
+      readonly message: string
+    }[]
+  >
   /** Lists the drifting versions that are still in use. */
   listDriftingVersions(): Promise<
     readonly { readonly name: string; readonly version: number; readonly beganAt: Instant }[]

@@ -9,7 +9,7 @@ export interface HeldVersion {
   /** The alias that the operator asked for. */
   readonly alias: string | null
   readonly reason: HoldReason
-  /** See `RunOrigin.asksFirst`. */
+  /** Something speaks against the version, and a person must decide. */
   readonly needsConsent: boolean
 }
 

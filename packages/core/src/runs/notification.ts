@@ -43,6 +43,8 @@ export interface NotifiedRun {
   readonly firing?: { readonly schedule: string; readonly code: string; readonly message: string }
   /** Present for the event `doubt` if a source of this schedule has changed since the run read it. */
   readonly outdatedSchedule?: string
+  /** Present for the event `doubt` if a new version of this model was held. The run may still be under way. */
+  readonly heldModel?: string
   /** Present when the run had exceeded its timeout. */
   readonly isTimedOut?: true
   /** Present for a child run. Of the children that one run starts of a DAG, only the first is notified. */

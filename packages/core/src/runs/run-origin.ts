@@ -32,8 +32,6 @@ export interface RunOrigin {
    * (`hold_model_version`), because only there can two runs of one model be compared without a race.
    */
   readonly movesAliases?: boolean
-  /** A version that predicts something else than the serving one, or is clearly worse, waits for a person's consent. */
-  readonly asksFirst?: true
   /** It repeats an outdated run. The repair also repeats its followers, so it causes no events. */
   readonly isRepair?: true
 }

@@ -257,7 +257,7 @@ function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent,
         origin && { ...origin, sensitivity: draft.task(origin.ordinal).sensitivity ?? origin.sensitivity }
       )
     },
-    draft.run.plan.operators[task.ordinal]?.silence,
+    { ...draft.run.plan.operators[task.ordinal], sensitivity: task.sensitivity },
   )
   draft.finish(task, result.skipped === undefined ? 'succeeded' : 'skipped', {
     result,

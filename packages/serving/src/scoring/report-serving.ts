@@ -81,6 +81,9 @@ export function reportServing(
     say(message)
     // During a rolling upgrade, every deployment would warn of the older workers.
     if (problem.kind === 'unknown') return result
+    // The registry holds such a version, and warns of it.
+    if (problem.kind === 'failed')
+      return { ...result, deployment: { ...result.deployment, load_error: problem.text } }
     return { ...result, warnings: [...(result.warnings ?? []), { code: 'version_not_loaded', message }] }
   }
   const withReport = (

@@ -73,4 +73,5 @@ export const migrationNames: readonly string[] = [
   '0070_breaking_versions',
   '0071_schedule_times',
   '0072_drop_old_guards',
+  '0073_takeover_rule',
 ]

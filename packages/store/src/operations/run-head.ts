@@ -84,13 +84,12 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.trace_context !== null && { trace: row.trace_context }),
 })
 
-export const toStoredOrigin = ({ isBackfill, work, asksFirst, isRepair }: RunOrigin): StoredOrigin | null =>
-  (isBackfill ?? work ?? asksFirst ?? isRepair) === undefined
+export const toStoredOrigin = ({ isBackfill, work, isRepair }: RunOrigin): StoredOrigin | null =>
+  (isBackfill ?? work ?? isRepair) === undefined
     ? null
     : {
         ...(isBackfill && { isBackfill }),
         ...(work && { work }),
-        ...(asksFirst && { asksFirst }),
         ...(isRepair && { isRepair }),
       }
 

@@ -32,6 +32,7 @@ export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
   missing_intervals: 'schedule',
   paused_pool: 'pool',
   failing_model: 'model',
+  held_model: 'model',
   worse_model: 'model',
   drifted_model: 'model',
 }

@@ -330,8 +330,9 @@ const toFailingItem = ({ subject, count, firstAt, lastAt, error }: FailureStreak
 })
 
 const models: Source = async (deps) => {
-  const [failing = [], drifting, measured] = await Promise.all([
+  const [failing = [], held, drifting, measured] = await Promise.all([
     deps.listFailingModels?.(),
+    requireStore(deps).listHeldModels(maxItemsPerSource + 1),
     requireStore(deps).listDriftingVersions(),
     deps.store.listLatestModelDays(maxMeasuredVersions),
   ])
@@ -346,7 +347,16 @@ const models: Source = async (deps) => {
     }))
   for (const { name, version, beganAt } of drifting)
     items.push({ kind: 'drifted_model', subject: name, count: 1, since: isoOf(beganAt), version })
-  return { items: [...failing.map(toFailingItem), ...items] }
+  const heldItems = held.map(({ name, runId, operatorId, heldAt, ...objection }): FoundItem => ({
+    kind: 'held_model',
+    subject: name,
+    count: 1,
+    since: isoOf(heldAt),
+    run_id: runId,
+    operator_id: operatorId,
+    ...objection,
+  }))
+  return { items: [...failing.map(toFailingItem), ...heldItems, ...items] }
 }
 
 const tokens: Source = async (deps) => ({

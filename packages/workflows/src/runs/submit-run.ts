@@ -41,8 +41,6 @@ export interface SubmissionDeps extends GuardDeps {
   readonly documents: DocumentChecks
   readonly logger: Logger
   readonly requestId?: string | undefined
-  /** Whether the request's sender will ask a person before a model is replaced. See `RunOrigin.asksFirst`. */
-  readonly asksFirst?: boolean
   readonly newId: () => string
   readonly admission: Pick<Admission, 'gate' | 'kick'>
 }
@@ -115,7 +113,6 @@ export async function submitRun(
     ...(submission.isDryRun && { isDraft: true, isDryRun: true }),
     ...(submission.movesAliases !== undefined && { movesAliases: submission.movesAliases }),
     ...(submission.isBackfill && { isBackfill: true }),
-    ...(deps.asksFirst === true && { asksFirst: true }),
     ...(work && { work }),
     idempotencyKey,
     submittedBy,

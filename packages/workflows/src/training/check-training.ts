@@ -92,7 +92,7 @@ export function checkTraining(
     dropsUnlabelled:
       trainer.executor !== 'local' && columns.some(({ name, nulls }) => name === target && nulls !== 0),
     evaluation,
-    deploy: body.deploy && { ...(isComparison && { on_doubt: 'hold' }), ...body.deploy },
+    deploy: body.deploy,
     name: body.name ?? body.deploy?.name ?? trainer.algo_name.replace(/^algo_(local_)?/, ''),
   }
   return { training: withEncodedFeatures(training, columns), warnings }

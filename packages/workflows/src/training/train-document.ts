@@ -83,13 +83,12 @@ function stepsOf({
     report = add('evaluate', evaluation.evaluator, evaluation.params, inputs)
   }
   if (deploy !== undefined) {
-    const { name, alias, description, on_doubt: onDoubt } = deploy
+    const { name, alias, description } = deploy
     const given = {
       name,
       ...(alias === undefined ? {} : { alias }),
       ...(description === undefined ? {} : { description }),
       ...decision,
-      ...(onDoubt === 'hold' && { on_doubt: onDoubt }),
     }
     add('deploy', 'algo_local_model_deploy', given, [
       at(0, hasFinalFit({ split, deploy }) ? addFit('final_', allRows).model : model),

@@ -8,6 +8,7 @@ export interface Step {
   readonly id: string
   readonly algorithm: string
   readonly params: JsonObject
+  readonly silence?: readonly string[]
   /** Input port → output port of an earlier step. */
   readonly inputs: readonly { readonly port: number; readonly from: string; readonly fromPort: number }[]
 }
@@ -26,7 +27,7 @@ export function documentOf(
   const rows = new Map<number, number>()
   const edges = new Map<string, MadeEdge[]>()
   const details: Record<string, MadeOperator> = {}
-  for (const { id, algorithm, params, inputs } of steps) {
+  for (const { id, algorithm, params, silence, inputs } of steps) {
     const depth = Math.max(-1, ...inputs.map(({ from }) => depths.get(from) ?? 0)) + 1
     const row = rows.get(depth) ?? 0
     depths.set(id, depth)
@@ -41,6 +42,7 @@ export function documentOf(
       cn_name: algorithms.get(algorithm)?.cn_name ?? algorithm,
       coordinate: { x: depth * columnWidth, y: row * rowHeight },
       params,
+      ...(silence && { silence: [...silence] }),
     }
   }
   return {

@@ -49,7 +49,9 @@ export async function judgeRun(
   )) {
     const operator = run.plan.operators[ordinal]
     if (operator === undefined) continue
-    const own = result?.warnings?.filter(({ code }) => isVerdict(code)) ?? []
+    // The registry has announced the verdicts on a model version already.
+    const warnings = result?.deployment === undefined ? result?.warnings : []
+    const own = warnings?.filter(({ code }) => isVerdict(code)) ?? []
     // An operator that a rerun has kept still has the verdicts of the first comparison.
     const known = [...own.map(({ code }) => code), ...(operator.silence ?? [])]
     const fresh = verdicts.filter(

@@ -68,6 +68,6 @@ export const soundModel: Scenario = {
       'GET',
       '/api/v1/models/sound/versions/2',
     )
-    deepStrictEqual(finding?.message, 'v2 predicts "c", but v1 predicts "b"')
+    deepStrictEqual(finding?.message, 'v2 should not serve: it predicts "c", but v1 predicts "b"')
   },
 }

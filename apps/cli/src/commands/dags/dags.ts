@@ -18,7 +18,6 @@ import { addLifeCycleCommands } from './dag-life-cycle.ts'
 import { shellWord } from './new-file.ts'
 import { withPage, type PageFlags, paramOption, poolOption, priorityOption, wholeNumber } from '../options.ts'
 import { selectionOf, withSelection } from '../runs/selection-options.ts'
-import { askFirstHeaders } from '../models/ask-first.ts'
 import { showSubmittedRun, type SubmitFlags } from '../runs/runs.ts'
 import { tagOption } from '../runs/tag-option.ts'
 import { teamColumn } from '../../output/team-column.ts'
@@ -180,11 +179,7 @@ export const dagCommands: AddCommands = (program, cli) => {
         return
       }
       const { pool, priority, idempotencyKey } = flags
-      const submitted = await client.runDag(
-        name,
-        { ...body, pool, priority },
-        { idempotencyKey, headers: askFirstHeaders(flags, flags.watch === true) },
-      )
+      const submitted = await client.runDag(name, { ...body, pool, priority }, { idempotencyKey })
       for (const { message } of flags.json === true ? [] : submitted.warnings) io.err(`warning: ${message}`)
       await showSubmittedRun(client, submitted, cli, flags)
     })

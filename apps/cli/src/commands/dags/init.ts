@@ -43,7 +43,7 @@ export const initCommand: AddCommands = (program, { io }) => {
     .addArgument(
       new Argument(
         '<template>',
-        'credit is binary classification, iris is multiclass, promote retrains against the champion, nightly scores with it, project has targets, tests and a CI job, monitoring has alerts, dashboards and runbooks',
+        'credit is binary classification, iris is multiclass, promote trains a champion, nightly scores with it, project has targets, tests and a CI job, monitoring has alerts, dashboards and runbooks',
       ).choices([...Object.keys(templates), 'project', 'monitoring']),
     )
     .argument('[directory]', 'directory for the files', '.')

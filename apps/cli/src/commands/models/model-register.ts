@@ -10,7 +10,6 @@ import { defineClientCommand } from '../../define-command.ts'
 import type { Io } from '../../io.ts'
 import { uploadProgress } from '../../output/upload-progress.ts'
 import { collect } from '../../setting-options.ts'
-import { askFirstHeaders } from './ask-first.ts'
 import { showSubmitted } from './train.ts'
 
 interface RegisterFlags extends RemoteFlags {
@@ -75,7 +74,6 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
         const task = await client
           .importModel(name, file.chunks(), query as QueryOf<'importModel'>, {
             idempotencyKey: flags.idempotencyKey,
-            headers: askFirstHeaders(flags),
             size: file.isSizeExact ? file.bytes : undefined,
             onProgress: progress.show,
           })

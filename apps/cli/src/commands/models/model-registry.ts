@@ -1,11 +1,10 @@
 import type { Client } from '@celeriac/client'
 import type { ModelStateView } from '@celeriac/contracts/http'
-import { candidateAlias, championAlias } from '@celeriac/core'
+import { championAlias } from '@celeriac/core'
 import { Option, type Command } from 'commander'
 import { printResult, type Cli, type RemoteFlags } from '../../cli.ts'
 import { usageFault } from '../../cli-fault.ts'
 import { connectOrStart } from '../../client/with-platform.ts'
-import { askYesOrNo } from '../../client/confirm.ts'
 import { asFileName, writeWhole } from '../../client/download-file.ts'
 import { defineClientCommand, defineCommand, type CliCommand } from '../../define-command.ts'
 import { driftLines } from '../../output/drift-lines.ts'
@@ -14,7 +13,6 @@ import { showLoadProgress } from '../../output/load-progress.ts'
 import { describeDifferences } from '../../output/model-differences.ts'
 import { changeTable, modelLines, stateLines } from '../../output/model-tables.ts'
 import { withPage, type PageFlags, wholeNumber } from '../options.ts'
-import { canAsk } from './ask-first.ts'
 
 interface VersionFlags extends RemoteFlags {
   readonly version?: number
@@ -72,14 +70,8 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
   const moveAlias = async (
     { name, alias, flags }: { readonly name: string; readonly alias: string; readonly flags: RemoteFlags },
     move: (client: Client) => Promise<ModelStateView>,
-    to?: Pick<VersionFlags, 'version' | 'alias'>,
   ): Promise<void> => {
     const client = await connectOrStart(flags, cli)
-    if (to !== undefined && alias === championAlias && canAsk(flags)) {
-      const { against_serving: change } = await client.getModel(name, to)
-      if (change !== undefined && !(await askYesOrNo(oneLine(`${change.message}. Serve it anyway`))))
-        throw usageFault('nothing was changed')
-    }
     // It serves only the warning, so a failure must not prevent the move.
     const before = await client.getModelRoute(name).catch(() => null)
     const state = await showLoadProgress(move(client), { client, name, io })
@@ -100,15 +92,13 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     })
 
   withVersion(defineClientCommand(models, 'promote', { json: 'modelStateAnswer' }), 'the candidate')
-    .description('make a version the champion, which serves requests by default')
+    .description('make a version the champion, which serves requests by default, or lift its hold')
     .examples('celeriac models promote credit', 'celeriac models promote credit --version 3')
     .argument(...nameArgument)
     .option(...nowOption)
     .action(async (name: string, { version, alias, now, ...flags }: VersionFlags & SwitchFlags) => {
-      await moveAlias(
-        { name, alias: championAlias, flags },
-        (client) => client.promoteModel(name, { version, alias }, { now }),
-        version === undefined ? { alias: alias ?? candidateAlias } : { version },
+      await moveAlias({ name, alias: championAlias, flags }, (client) =>
+        client.promoteModel(name, { version, alias }, { now }),
       )
     })
 
@@ -132,10 +122,8 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...versionArgument)
     .option(...nowOption)
     .action(async (name: string, alias: string, version: number, { now, ...flags }: SwitchFlags) => {
-      await moveAlias(
-        { name, alias, flags },
-        (client) => client.setModelAlias(name, alias, { version }, { now }),
-        { version },
+      await moveAlias({ name, alias, flags }, (client) =>
+        client.setModelAlias(name, alias, { version }, { now }),
       )
     })
   defineClientCommand(aliases, 'remove', { json: 'modelStateAnswer' })

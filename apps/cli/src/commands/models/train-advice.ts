@@ -2,7 +2,7 @@
 import type { Client } from '@celeriac/client'
 import type { ModelSignature } from '@celeriac/contracts'
 import type { TaskView } from '@celeriac/contracts/http'
-import { isModelDoubt, shellWord } from '@celeriac/core'
+import { shellWord } from '@celeriac/core'
 import { httpPortSetting } from '@celeriac/runtime/config'
 import { join, relative } from 'node:path'
 import type { RemoteFlags } from '../../cli.ts'
@@ -43,27 +43,20 @@ export async function adviseNextStep(
   const { name, version } = result.model
   const predict = `next: celeriac predict ${shellWord(name)} NEW.csv`
   const { primary } = await client.getModelRoute(name)
-  const codes = result.warnings?.map(({ code }) => code) ?? []
-  const isDoubtful = codes.some(isModelDoubt)
   if (primary?.version === version)
     return [
-      ...(isDoubtful && version > 1 && !codes.some(isReplacement)
-        ? [
-            `warning: v${version} now serves despite its warnings; to go back: celeriac models rollback ${shellWord(name)}`,
-          ]
-        : []),
       `over HTTP${isOnDemand ? ', while `celeriac standalone` runs' : ''}:`,
       ...(await writeRequest(client, result.model, dataset, { isOnDemand, flags })),
       predict,
     ]
-  if (isDoubtful || codes.some(isReplacement)) return [`${predict} --version ${version}`]
+  // A held version has been explained already, and one with objections should not be advertised.
+  const { deployment } = await client.getModelVersion(name, version)
+  if ('held' in deployment || 'objections' in deployment) return [`${predict} --version ${version}`]
   return [
     `warning: v${version} does not answer by default${primary === null ? '' : `; v${primary.version} still does`}. To serve it: celeriac models promote ${shellWord(name)} --version ${version}`,
     `${predict} --version ${version}`,
   ]
 }
-
-const isReplacement = (code: string): boolean => code === 'target_changed' || code === 'worse_than_serving'
 
 /** The request has the first complete row of the training data, so that it works when it is pasted. */
 async function writeRequest(

@@ -10,6 +10,7 @@ import { resolveDataset } from '../../datasets/provide-file.ts'
 import { provideTrainingFile } from '../../datasets/provide-training-file.ts'
 import { readingFlags } from '../../datasets/reading-flags.ts'
 import { defineClientCommand } from '../../define-command.ts'
+import { heldVersionLines } from '../../output/backfill-lines.ts'
 import { trainingMetricsTable } from '../../output/metrics-table.ts'
 import { problemLines } from '../../output/problem-lines.ts'
 import { runHeadline } from '../../output/run-table.ts'
@@ -18,7 +19,6 @@ import { collect } from '../../setting-options.ts'
 import { followRun } from '../../watch/watch-run.ts'
 import { refuseExisting } from '../dags/new-file.ts'
 import { probability } from '../options.ts'
-import { askFirstHeaders, settleHeldVersions } from './ask-first.ts'
 import { saveTraining } from './save-training.ts'
 import { adviseNextStep, describeTask } from './train-advice.ts'
 import { completeTraining, type TrainingRequest } from './train-defaults.ts'
@@ -103,17 +103,15 @@ export const trainCommand: AddCommands = (program, cli) => {
       'the new version predicts the positive class at or above this',
       probability,
     )
-    .addOption(
-      new Option(
-        '--on-doubt <action>',
-        'hold keeps a version with warnings from replacing a sound one (default: hold for several algorithms, else warn)',
-      ).choices(['hold', 'warn']),
-    )
+    .addOption(new Option('--on-doubt <action>', 'no effect').hideHelp())
     .option('--name <name>', 'the DAG is called train-<name>')
     .addOption(new Option('--edition <year>', 'no effect').hideHelp())
     .option('--save <file>', 'write the DAG to this new file; it reads the table again at every run')
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
-    .option('-w, --watch', 'follow the training until it finishes; exit code 1 unless it succeeds')
+    .option(
+      '-w, --watch',
+      'follow the training until it finishes; exit code 1 unless it succeeds, 6 if its version is held',
+    )
     .action(async (file: string | undefined, flags: TrainFlags) => {
       if ((file === undefined) === (flags.dataset === undefined))
         throw usageFault(
@@ -144,7 +142,6 @@ export const trainCommand: AddCommands = (program, cli) => {
         if (isOnDemand) cli.signal()
         const task = await client.train(body as BodyOf<'train'>, {
           idempotencyKey: flags.idempotencyKey,
-          headers: askFirstHeaders(flags, watch),
           stringify: stringifyDecoded,
         })
         // The doubts about a file have named its stray cells already, and a watched trainer names its rows without a label.
@@ -184,8 +181,6 @@ function trainBody(flags: TrainFlags): TrainingRequest {
   if (flags.alias !== undefined && flags.deploy === undefined) throw usageFault('--alias requires --deploy')
   if (flags.threshold !== undefined && flags.deploy === undefined)
     throw usageFault('--threshold requires --deploy')
-  if (flags.onDoubt !== undefined && flags.deploy === undefined)
-    throw usageFault('--on-doubt requires --deploy')
   const alias = flags.alias === undefined ? {} : { alias: flags.alias }
   return {
     algorithm:
@@ -274,7 +269,7 @@ export async function followTask(
     ...(table === ''
       ? endLines(task, io)
       : [table, ...endLines({ ...task, result: result && { ...result, metrics: {} } }, io)]),
+    ...heldVersionLines(run),
   ])
-  if (flags.json !== true) await settleHeldVersions(client, run, flags, io)
   return task
 }

@@ -109,6 +109,10 @@ const wordings: Record<
     `token ${subject} is in use, and is valid only until ${localTime(at)}`,
     `tokens list --all  # replace it with one of the same rights, then: celeriac tokens revoke ${id}`,
   ],
+  held_model: ({ subject, version, run_id: run }) => [
+    `v${version} of the model ${subject} is held, and does not serve`,
+    `status ${run}  # fix the cause and train again, or: celeriac models promote ${quoted(subject)} --version ${version}`,
+  ],
   changed_source: ({ subject, version }) => [
     `the source of ${subject} v${version} would mean something else if it were published again`,
     `dags show ${quoted(subject)}  # check these changes, then publish it again`,

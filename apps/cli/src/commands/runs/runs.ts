@@ -33,7 +33,7 @@ import {
   wholeNumber,
   type PageFlags,
 } from '../options.ts'
-import { askFirstHeaders, describeDeployment, settleHeldVersions } from '../models/ask-first.ts'
+import { describeDeployment } from '../models/describe-deployment.ts'
 import { dryRunLines } from '../../output/dry-run-lines.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 import { tagOption } from './tag-option.ts'
@@ -92,14 +92,13 @@ export const runCommands: AddCommands = (program, cli) => {
         }
         const { pool, priority, idempotencyKey } = flags
         const watch = flags.watch === true || (isOnDemand && flags.json !== true)
-        const headers = askFirstHeaders(flags, watch)
         const submitted = await submitDocument(file, { client, io, flags }, (document, source) => {
           // Ctrl-C is taken over before the run exists, so that no run escapes its cancellation.
           if (isOnDemand) cli.signal()
           return client.submitRun(
             document,
             { ...query, pool, priority },
-            { idempotencyKey, headers, origin: { kind: 'file', ...source } },
+            { idempotencyKey, origin: { kind: 'file', ...source } },
           )
         })
         if (flags.json !== true) {
@@ -194,9 +193,8 @@ export async function follow(client: Client, runId: string, cli: Cli, flags: Rem
   if (flags.json === true) printJson(io, run)
   else {
     if (!io.isTty) io.out(runHeadline(run, Date.now(), io))
-    printEnd({ ...run, held_versions: [] }, cli)
+    printEnd(run, cli)
     for (const line of await describeDeployment(client, run)) io.out(line)
-    await settleHeldVersions(client, run, flags, io)
   }
   return run
 }

@@ -111,6 +111,15 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
       search: { tab: 'error' },
     }),
   },
+  held_model: {
+    icon: PauseCircle,
+    tone: 'warn',
+    next: ({ subject, version }) => ({
+      to: '/models/$model',
+      params: { model: subject ?? '' },
+      search: { version: String(version) },
+    }),
+  },
   drifted_model: {
     icon: Activity,
     tone: 'warn',

@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
 import { refresh } from '../../api/queries.ts'
 import { useSession } from '../../api/session.ts'
-import { askFirstHeaders, ConsentButton } from '../../models/consent-button.tsx'
+import { ConsentButton } from '../../models/consent-button.tsx'
 import { fieldFaults } from '../../training/field-faults.ts'
 import { LinkButton } from '../../ui/link-button.tsx'
 import { Progress } from '../../ui/progress.tsx'
@@ -79,7 +79,6 @@ export function RegisterDialog({ model = '', onClose }: RegisterDialogProps) {
     try {
       const { task_id: id } = await api.importModel(name.trim(), await packModel(files), toQuery(options), {
         signal: sending.current.signal,
-        headers: askFirstHeaders,
         onProgress: ({ sent: done, total = 0 }) => setShare(total && done / total),
       })
       setSent({ id, name: name.trim() })

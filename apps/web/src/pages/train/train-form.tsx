@@ -9,7 +9,6 @@ import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { useWhyNot } from '../../api/session.ts'
 import { DatasetSelect, useDataset } from '../../datasets/dataset-select.tsx'
-import { askFirstHeaders } from '../../models/consent-button.tsx'
 import { fieldFaults } from '../../training/field-faults.ts'
 import { LinkButton } from '../../ui/link-button.tsx'
 import { findRoundedParams, paramsOf } from '../../training/params.ts'
@@ -74,7 +73,6 @@ export function TrainForm({ ref, dataset: id, onDataset, onStarted }: TrainFormP
     (body: object) =>
       api.train(body as BodyOf<'train'>, {
         idempotencyKey: runKey.of(body),
-        headers: askFirstHeaders,
         stringify: stringifyDecoded,
       }),
     'runs',

@@ -27,6 +27,7 @@ export function Trained({ task: { run_id: run, result }, onLeaveOut }: TrainedPr
   const { data: version } = useRead(requests.getModelVersion(model?.name ?? '', model?.version ?? 0), {
     isOff: model === null,
   })
+  const { data: route } = useRead(requests.getModelRoute(model?.name ?? ''), { isOff: model === null })
   const important =
     result?.ranking?.important_columns ?? (model === null ? undefined : version?.important_columns)
   const charts = useReports(run).filter(
@@ -49,6 +50,7 @@ export function Trained({ task: { run_id: run, result }, onLeaveOut }: TrainedPr
         {model !== null && version !== undefined && isHeldForDoubt(version) && (
           <Note tone="warn">{t('doubt.held', model)}</Note>
         )}
+        {route?.primary && <p>{t('serves', route.primary)}</p>}
         {model !== null && (
           <Row>
             <ConsentButton {...model} />

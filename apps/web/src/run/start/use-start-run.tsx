@@ -5,7 +5,6 @@ import { useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, type ApiError } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
-import { askFirstHeaders } from '../../models/consent-button.tsx'
 import { areValidOptions, noRunOptions, optionsToSend, RunOptionFields, tagNewRun } from '../run-options.tsx'
 import { DueField, dueToSend } from './due-field.tsx'
 import { useRunKey } from './run-key.ts'
@@ -45,7 +44,6 @@ export function useStartRun(): RunStarter {
     async ({ dag, body }: { readonly dag: string; readonly body: BodyOf<'runDag'> }) => {
       const run = await api.runDag(dag, body, {
         idempotencyKey: runKey.of([dag, body]),
-        headers: askFirstHeaders,
       })
       await tagNewRun(run.id, options)
       return run
