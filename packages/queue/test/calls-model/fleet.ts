@@ -1,7 +1,11 @@
 /** Plays a scenario on workers in memory, and notes what their handlers and the caller see. It judges nothing. */
 import { z } from 'zod'
 import { limitedApp } from '../limits/limited-app.ts'
-import type { CallSpec, Scenario, Step, TaskSpec } from './scenario.ts'
+import { added } from './releases/added.ts'
+import { declared } from './releases/declared.ts'
+import { first } from './releases/first.ts'
+import { renamed } from './releases/renamed.ts'
+import type { CallSpec, Release, Scenario, Step, TaskSpec } from './scenario.ts'
 
 export interface Call extends CallSpec {
   readonly n: number
@@ -20,103 +24,64 @@ export interface Event {
   readonly [detail: string]: unknown
 }
 
-export const deployWaitS = 120
-const byKey = ({ key }) => key
-const limitOptions = {
-  none: {},
-  concurrency: { concurrency: { key: byKey, max: 2 } },
-  rate: { rate: { key: byKey, limit: '1/s' } },
-  ordered: { concurrency: { key: byKey, max: 1, ordered: true } },
-  unique: { unique: { key: byKey, for: 0 } },
-  debounce: { debounce: { key: byKey, wait: 1 } },
-}
+const releases = { first, added, renamed, declared }
 
 export async function play(scenario: Scenario) {
   const rig = await limitedApp()
   const { clock, limitStore } = rig
   const [startedAt, broken] = [clock.now(), new Set<number | 'tick'>(['tick'])]
   const [calls, events, workers]: [Call[], Event[], object[]] = [[], [], []]
+  const stopping: Promise<void>[] = []
   const note = (is: string, details = {}) => void events.push({ is, at: clock.now() - startedAt, ...details })
-  let [refs, version] = [0, 1]
+  let [refs, version]: [number, Release] = [0, 'first']
 
-  /** Version 2 drops the field `legacy`, and puts the steps `hold` and `release` around the first sleep. */
-  async function createApp(own: number, life = { isDead: false, hasSchedule: false }) {
+  async function createApp(own: Release, life = { isDead: false, hasSchedule: false }) {
     const logger = {
       ...silent,
       warn: (...given) => note('warning', { text: given.at(-1) }),
       child: () => logger,
     }
-    const app = await rig.createApp({ limitStore, waitForNewerWorker: deployWaitS, logger })
+    const app = await rig.createApp({ limitStore, logger })
     const see = async (is: string, details: object) =>
       life.isDead ? new Promise(() => {}) : note(is, { version: own, ...details })
-    const schema = z.object({
-      key: z.string(),
-      n: z.int(),
-      ref: z.string().default(() => `ref${++refs}`),
-      until: z.number().refine((until) => until > clock.now()),
-      ...(own === 1 && { legacy: z.string().optional() }),
-    })
     const work = async (n: number, details: object) => {
       await see('work', details)
       await rig.work(calls[n].workS * 1_000)
       await see(broken.has(n) ? 'broke' : 'applied', details)
       if (broken.has(n)) throw new RangeError(`call ${n} is broken`)
     }
-    const handle = async ({ n, ref }, ctx) => {
-      const { id, headers } = ctx.request
-      await see('run', { n, id, ref, tenant: headers.tenant, time: headers.celeriac_call.split(' ')[0] })
-      if (!calls[n].spec.isDurable) return work(n, { n, id }).then(() => n)
-      const retries = calls[n].spec.stepRetries
-      const step = (name: string) => ctx.step(name, ({ key }) => see('step', { n, id, name, key }))
-      await step('create')
-      if (own === 2) await step('hold')
-      await ctx.sleep('pause', calls[n].sleepS)
-      if (own === 2) await step('release')
-      await ctx.step('charge', ({ key }) => work(n, { n, id, key }), retries > 0 ? { retries } : undefined)
-      await ctx.sleep('rest', 1)
-      await step('mail')
-      return n
-    }
-    const onFailure = ({ n }, error, { request }) =>
-      see('onFailure', { n, id: request.id, error: error.message })
-    const tags = ({ n }) => [`call:${n}`]
-    for (const { name, limit, isDurable: durable, maxRetries, hasTags } of scenario.tasks) {
-      const retries = { retryFor: [RangeError], maxRetries, defaultRetryDelay: 1 }
-      app.task(name, schema, handle, {
-        ...limitOptions[limit],
-        durable,
-        ...retries,
-        onFailure,
-        ...(hasTags && { tags }),
-      })
-    }
+    const world = { app, calls, see, work, tasks: scenario.tasks, now: () => clock.now() }
+    // This file imports every release, so it must not be on the stack that declares the tasks.
+    const tasks = await Promise.resolve({ ...world, newRef: () => `ref${++refs}` }).then(releases[own])
     const tick = async (_, { request }) => {
       await see('tick', { id: request.id, due: request.headers.celeriac_due })
       if (broken.has('tick')) throw new Error('the tick is broken')
     }
     app.task('tick', z.tuple([]), tick, life.hasSchedule ? { schedule: { every: 20 } } : {})
-    return app
+    return { app, tasks }
   }
 
-  async function startWorker(own: number) {
+  async function startWorker(own: Release) {
     const life = { isDead: false, hasSchedule: scenario.hasSchedule }
-    const started = { version: own, life, ...(await rig.startWorker(4, await createApp(own, life))) }
-    workers.push(started)
+    const { app } = await createApp(own, life)
+    workers.push({ version: own, life, ...(await rig.startWorker(4, app)) })
   }
   async function endWorker(ended, isKill = false) {
     workers.splice(workers.indexOf(ended), 1)
-    if (!isKill) return void ended.worker.stop()
+    if (!isKill) return void stopping.push(ended.worker.stop())
     ended.life.isDead = true
     note('kill')
     await ended.broker.stop()
     void ended.worker.abort()
   }
 
-  const caller = await createApp(1)
+  const { app: caller, tasks: firstTasks } = await createApp('first')
+  let tasks = firstTasks
   const argumentsOf = ({ key, n }: Call, seconds: number) => ({
     key,
     n,
     until: clock.now() + seconds * 1_000,
+    address: { city: 'Bern' },
   })
   const callOf = (id: string) => calls.find(({ ids }) => ids.includes(id))
   const pass = (seconds: number, stepS = 1) => rig.pass(seconds * 1_000, stepS * 1_000)
@@ -127,28 +92,54 @@ export async function play(scenario: Scenario) {
   }
   async function retry(failure, how: string) {
     const call = callOf(failure.id)
-    const isRefused = /TypeError|ValidationError/.test(failure.error.type)
-    note('retry', { n: call?.n, id: failure.id, how, isRefused, error: failure.error.message })
+    const { type, message } = failure.error
+    const isRefused = /TypeError|ValidationError/.test(type)
+    note('retry', { n: call?.n, id: failure.id, how, isRefused, error: message, type, version })
     const { id } = await failure.retry(isRefused ? { kwargs: argumentsOf(call, 1e6) } : {})
     call?.ids.push(id)
     note('retried', { n: call?.n, id, of: failure.id })
   }
   const pick = (items, step) => items[step.pick % items.length]
 
+  async function send(given: CallSpec): Promise<Call> {
+    const task = given.task === 'before' && version !== 'first' ? 'after' : given.task
+    const spec = scenario.tasks.find(({ name }) => name === task)
+    const newField = version === 'first' ? null : given.newField
+    const call: Call = { ...given, task, newField, n: calls.length, spec, ids: [] }
+    const { n, hasChosenId } = call
+    calls.push(call)
+    if (call.isBroken) broken.add(n)
+    // The arguments of a durable call become invalid while it sleeps.
+    const isFading = spec.isDurable && spec.limit !== 'ordered' && version === 'first'
+    const kwargs = {
+      ...(isFading ? { ...argumentsOf(call, 2), legacy: 'x' } : argumentsOf(call, 1e6)),
+      ...(newField === 'modern' && { modern: 'new' }),
+      ...(newField === 'zip' && { address: { city: 'Bern', zip: 'new' } }),
+    }
+    const options = { headers: { tenant: `tenant${n}` }, ...(hasChosenId && { taskId: `chosen${n}` }) }
+    note('call', { n, task, key: call.key })
+    const { id } = (call.handle = await tasks.get(task).applyAsync({ kwargs, ...options }))
+    call.ids.push(id)
+    return call
+  }
+  async function revoke(call: Call) {
+    await caller.queue('celery').remove(call.ids[0])
+    await pass(0)
+    note('revoked', { n: call.n })
+  }
+
   async function take(step: Step) {
-    if (step.do === 'call') {
-      const spec = scenario.tasks.find(({ name }) => name === step.call.task)
-      const call: Call = { ...step.call, n: calls.length, spec, ids: [] }
-      const { n, task, hasChosenId } = call
-      calls.push(call)
-      if (call.isBroken) broken.add(n)
-      // The arguments of a durable call become invalid while it sleeps.
-      const isFading = spec.isDurable && spec.limit !== 'ordered' && version === 1
-      const kwargs = isFading ? { ...argumentsOf(call, 2), legacy: 'x' } : argumentsOf(call, 1e6)
-      const options = { headers: { tenant: `tenant${n}` }, ...(hasChosenId && { taskId: `chosen${n}` }) }
-      note('call', { n, task, key: call.key })
-      call.handle = await caller.sendTask(task, [], kwargs, options)
-      call.ids.push(call.handle.id)
+    if (step.do === 'call') await send(step.call)
+    else if (step.do === 'revoke without workers') {
+      const versions = workers.map((each) => each.version)
+      for (const each of workers.slice()) await endWorker(each)
+      let isStopped = false
+      void Promise.all(stopping).then(() => (isStopped = true))
+      // oxlint-disable-next-line no-unmodified-loop-condition -- The workers stop while the clock moves.
+      while (!isStopped) await pass(1)
+      await revoke(pick(calls, step))
+      await revoke(await send(step.call))
+      for (const each of versions) await startWorker(each)
     } else if (step.do === 'pause') await pass(step.seconds)
     else if (step.do === 'fix') broken.clear()
     else if (step.do === 'retry') {
@@ -160,10 +151,7 @@ export async function play(scenario: Scenario) {
         await retry(failure, step.do)
     } else if (step.do === 'revoke' || step.do === 'revoke a retry') {
       const call = pick(step.do === 'revoke' ? calls : calls.filter(({ ids }) => ids.length > 1), step)
-      if (call === undefined) return
-      await caller.queue('celery').remove(call.ids[0])
-      await pass(0)
-      note('revoked', { n: call.n })
+      if (call !== undefined) await revoke(call)
     } else if (step.do === 'look') {
       const { n, ids } = pick(calls.slice(-4), step)
       const { state, isCertain, input, tags } = await caller.findCall(ids.at(-1))
@@ -172,29 +160,37 @@ export async function play(scenario: Scenario) {
       const ended = pick(workers, step)
       await startWorker(ended.version)
       await endWorker(ended, step.do === 'kill')
-    } else if (step.do === 'deploy') await startWorker((version = 2))
-    else {
+    } else if (step.do === 'deploy') {
+      await startWorker((version = step.release))
+      note('deploy', { version })
+      ;({ tasks } = await createApp(version))
+    } else {
       note(step.do)
-      const kept = step.do === 'end deploy' ? 2 : 1
-      for (const each of workers.filter((worker) => worker.version !== kept)) await endWorker(each)
+      if (step.do === 'roll back') [version, tasks] = ['first', firstTasks]
+      for (const each of workers.filter((worker) => worker.version !== version)) await endWorker(each)
     }
   }
 
   const ends = new Map()
   async function settle() {
     for (let round = 0; round < 200; round++) {
-      await pass(4, 2)
+      await (round < 15 ? pass(4, 2) : pass(60, 30))
       for (const { n, handle } of calls) ends.set(n, await (await handle.followRetries()).meta())
       if ([...ends.values()].every((end) => /SUCCESS|FAILURE|REVOKED/.test(end?.status))) return
     }
   }
 
-  for (let count = 0; count < scenario.workers; count++) await startWorker(1)
+  for (let count = 0; count < scenario.workers; count++) await startWorker('first')
   for (const step of scenario.steps) await take(step)
   await take({ do: 'fix' })
-  for (let round = 0; round < 4; round++) {
+  for (let round = 0; round < 5; round++) {
     await settle()
-    if ((await listFailures()).length === 0) break
+    const failures = await listFailures()
+    if (failures.length === 0) break
+    if (version !== 'declared' && failures.some(({ error }) => /NotRegistered|StepError/.test(error.type))) {
+      await take({ do: 'deploy', release: 'declared' })
+      await take({ do: 'end deploy' })
+    }
     await take({ do: 'retry all' })
   }
   return { calls, events, ends, logs: rig.logs, failures: await listFailures() }

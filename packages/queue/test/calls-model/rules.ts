@@ -1,5 +1,8 @@
 /** The documented results, as rules over what a play has seen. Each fault begins with the name of its rule. */
-import { deployWaitS, type Call, type Event, type play } from './fleet.ts'
+import type { Call, Event, play } from './fleet.ts'
+
+/** The default of `waitForNewerWorker`. */
+const deployWaitMs = 600_000
 
 type Play = Awaited<ReturnType<typeof play>>
 
@@ -16,7 +19,7 @@ export function findFaults(played: Play): string[] {
   ]
 }
 
-function* checkCall({ n, spec, ids }: Call, { calls, events, ends, logs }: Play) {
+function* checkCall({ n, spec, ids, newField }: Call, { calls, events, ends }: Play) {
   const own = events.filter((each) => each.n === n)
   const all = (is: string, name?: string) => own.filter((each) => each.is === is && each.name === name)
   const [runs, end] = [all('run'), ends.get(n)]
@@ -31,6 +34,15 @@ function* checkCall({ n, spec, ids }: Call, { calls, events, ends, logs }: Play)
   if (runs.some(({ tenant }) => tenant !== `tenant${n}`)) yield `headers: ${n} lost its tenant`
   if (distinct(runs, 'time').length > 1)
     yield `time: ${n} was made at ${distinct(runs, 'time').join(' and ')}`
+
+  for (const { at, type, error } of all('retry'))
+    if (/NotRegistered|TypeError|StepError/.test(type) && at < all('call')[0].at + deployWaitMs && !isMerged)
+      yield `a call waits for a newer worker: ${n} failed early with ${error}`
+  const [corrected] = all('retry').filter(({ isRefused }) => isRefused)
+  for (const run of newField === null ? [] : runs.filter(({ at }) => at < (corrected?.at ?? Infinity)))
+    // A durable call that has started goes on after a rollback, with the fields that the old code knows.
+    if (run[newField] !== 'new' && !(spec.isDurable && run !== runs[0]))
+      yield `new fields arrive: ${n} ran without ${newField}`
 
   for (const { id, error } of all('retry')) {
     const { length } = all('onFailure').filter((each) => each.id === id && each.error === error)
@@ -63,13 +75,13 @@ function* checkCall({ n, spec, ids }: Call, { calls, events, ends, logs }: Play)
     other.spec.limit === 'unique' &&
     events.some(({ is, id, error }) => is === 'retry' && id === other.ids[0] && /is broken/.test(error)) &&
     !events.some(({ is, id }) => is === 'run' && id === other.ids[0])
-  if (isDuplicate(calls[n]) && all('step', 'create').length > 0) yield `once: the duplicate ${n} began again`
+  if (isDuplicate(calls[n]) && all('step', 'user').length > 0) yield `once: the duplicate ${n} began again`
   // The retries of merged calls go on from each other, so their steps belong to no single call.
   if (calls.some((other) => other.spec === spec && other.key === calls[n].key && isDuplicate(other))) return
 
   const firstRun = own.indexOf(runs[0])
   const refusal = all('retry').find((each) => each.isRefused && firstRun >= 0 && own.indexOf(each) > firstRun)
-  const [created] = all('step', 'create')
+  const [created] = all('step', 'user')
   // A kill can come before the input is recorded, and then the call has not been accepted.
   if (refusal !== undefined && created !== undefined)
     yield `input is accepted once: ${n} failed with ${refusal.error}`
@@ -80,19 +92,24 @@ function* checkCall({ n, spec, ids }: Call, { calls, events, ends, logs }: Play)
     'ref',
   )
   if (created !== undefined && refs.length > 1) yield `input stays: ${n} saw ${refs.join(', ')}`
-  for (const name of ['create', 'hold', 'release', 'mail']) {
+  for (const name of ['user', 'hold', 'release', 'mail']) {
     const steps = all('step', name)
     if (steps.length > 1 + kills) yield `once: the step ${name} of ${n} ran ${steps.length} times`
     if (distinct(steps, 'key').length > 1) yield `keys: the step ${name} of ${n} has several`
   }
   if (distinct(all('work'), 'key').length > 1) yield `keys: the step charge of ${n} has several`
-  const isOverruled = logs.some(({ task_id: id, msg }) => ids.includes(id) && /goes on with code/.test(msg))
+  const hasRenamed = events.some(({ is, version }) => is === 'deploy' && version === 'renamed')
+  for (const { type, error } of all('retry'))
+    if (type === 'StepError' && !hasRenamed) yield `honest changes do not stop a call: ${n} has ${error}`
+  // Only a rollback lets the first release finish a call that a later one has worked on.
   const isRolledBack = events.some(({ is }) => is === 'roll back')
-  if (isOverruled && !isRolledBack) yield `no needless wait: ${n} waited for other code without a rollback`
-  const [[hold], [mail]] = [all('step', 'hold'), all('step', 'mail')]
-  if (hold === undefined || end?.result !== n || all('step', 'release').length > 0) return
-  if (!isOverruled || (mail.at > hold.at && mail.at < hold.at + deployWaitS * 1_000))
-    yield `newer code: ${n} succeeded after hold, without release`
+  const [newer, [mail]] = [
+    own.find(({ is, version }) => is === 'step' && version !== 'first'),
+    all('step', 'mail'),
+  ]
+  if (newer === undefined || end?.result !== n || all('step', 'release').length > 0) return
+  if (!isRolledBack || (mail.at > newer.at && mail.at < newer.at + deployWaitMs))
+    yield `newer code: ${n} succeeded without the step release`
 }
 
 function* checkLane({ task, key, spec }: Call, { calls, events, ends }: Play) {
