@@ -67,7 +67,7 @@ function isPlain(value: unknown, depthLeft: number): boolean {
     case 'boolean':
       return true
     case 'number':
-      return Number.isFinite(value)
+      return Math.abs(value) <= Number.MAX_SAFE_INTEGER
     case 'object':
       if (value === null) return true
       if (depthLeft === 0) return false
@@ -112,7 +112,9 @@ class JsonWriter {
       case 'boolean':
         return JSON.stringify(value)
       case 'number':
-        if (Number.isFinite(value)) return JSON.stringify(value)
+        if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return JSON.stringify(value)
+        // As plain digits, it would be read as a bigint.
+        if (Number.isFinite(value)) return value.toExponential()
         if (this.#writesNonFinite) return String(value)
         throw unwritable(`${value} is no JSON`, path)
       case 'bigint':

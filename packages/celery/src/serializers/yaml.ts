@@ -71,9 +71,6 @@ const timestampTag = defineScalarTag<Date | CalendarDate>(timestampName, {
     value instanceof CalendarDate ? value.toString() : (isoTextOf(value) ?? ''),
 })
 
-/** Doubles from here on are written as floats; whole ones below are integers, as in JSON. */
-const floatFrom = 1e21
-
 const intTag = defineScalarTag<number | bigint>('tag:yaml.org,2002:int', {
   implicit: true,
   implicitFirstChars: '+-0123456789'.split(''),
@@ -83,8 +80,7 @@ const intTag = defineScalarTag<number | bigint>('tag:yaml.org,2002:int', {
     const digits = source.replaceAll('_', '').replace(/^\+/, '')
     return /^-?[1-9]\d*$/.test(digits) && digits.length <= 4_300 ? BigInt(digits) : NOT_RESOLVED
   },
-  identify: (value: unknown) =>
-    typeof value === 'bigint' || (Number.isInteger(value) && Math.abs(value as number) < floatFrom),
+  identify: (value: unknown) => typeof value === 'bigint' || Number.isSafeInteger(value),
   represent: (value: number | bigint) => BigInt(value).toString(),
 })
 
@@ -96,12 +92,14 @@ const floatTag = defineScalarTag<number | ExactNumber>('tag:yaml.org,2002:float'
     return value === NOT_RESOLVED ? value : keepFloat(value)
   },
   identify: (value: unknown) =>
-    isExactFloat(value) ||
-    (typeof value === 'number' && !(Number.isInteger(value) && Math.abs(value) < floatFrom)),
+    isExactFloat(value) || (typeof value === 'number' && !Number.isSafeInteger(value)),
   // Without a point PyYAML takes a number with an exponent for a text.
   represent: (value: number | ExactNumber) =>
     isExactFloat(value) || Number.isFinite(value)
-      ? String(value).replace(/^(-?\d+)e/, '$1.0e')
+      ? (typeof value === 'number' && Number.isInteger(value)
+          ? value.toExponential()
+          : String(value)
+        ).replace(/^(-?\d+)e/, '$1.0e')
       : Number.isNaN(value)
         ? '.nan'
         : value > 0
