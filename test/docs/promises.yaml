@@ -783,8 +783,10 @@ pages:
       - says: [Without a module]
         tests:
           - packages/queue/test/worker/plain/crash-counter.test.ts
-      - says: [A call fails if its worker, Queued and delayed calls]
+      - says: [A call waits if its worker, Queued and delayed calls]
         tests:
+          - packages/queue/test/deploy/rolling-deploy.itest.ts
+          - packages/queue/test/app/declared-defaults.test.ts > a call that no worker knows waits ten minutes, and is then listed, parked and retryable
           - packages/queue/test/durable/changed-code.test.ts
           - packages/queue/test/testing/rolling-deploys.test.ts > a call with arguments of a newer version waits for it, and fails when its time is over
           - packages/queue/test/testing/rolling-deploys.test.ts > an unknown call runs once a worker declares its task
@@ -950,6 +952,7 @@ pages:
       - says: ['Events |']
         tests:
           - packages/queue/test/durable/steps.test.ts > lets the times decide a race that no worker has watched
+          - packages/queue/test/durable/kept-work.test.ts
           - packages/queue/test/durable/retries.test.ts > takes a corrected event, %s days after the retry
       - says: ['Child calls |']
         tests:
@@ -976,10 +979,27 @@ pages:
             the call has waited,
             The call uses no retry,
             A durable call does not wait,
-            If only a function,
+            A change that is in no file,
           ]
         tests:
           - packages/queue/test/durable/changed-code.test.ts
+      - says:
+          [
+            A version is a hash,
+            formerSteps names it,
+            a new step or child,
+            its name is no longer,
+            its name is still,
+            Before a new step runs,
+          ]
+        tests:
+          - packages/queue/test/durable/renamed-steps.test.ts
+      - says: [Unknown keys, Asynchronous schemas, Numbers]
+        tests:
+          - packages/queue/test/app/standard-schemas.test.ts
+      - says: [Values are shown as JavaScript]
+        tests:
+          - packages/queue/test/app/declared-defaults.test.ts > the history shows a TypeScript task's values as JavaScript, and reads plain ones back
       # History
       - says:
           [

@@ -108,8 +108,8 @@ test('calls are recorded, retried and revoked on workers of both kinds', async (
 
   // A failure, fixed by other arguments.
   const invalid = await app.sendTask('note', [7])
-  await expectCall(invalid.id, { name: 'note', state: 'failed', args: '(7,)', queue: queues.jobs })
-  expect((await task('show', invalid.id)).stdout).toMatch(/FAILURE[^]*args +\(7,\)[^]*ValidationError/)
+  await expectCall(invalid.id, { name: 'note', state: 'failed', args: '[7]', queue: queues.jobs })
+  expect((await task('show', invalid.id)).stdout).toMatch(/FAILURE[^]*args +\[7\][^]*ValidationError/)
   await expectCall(await retry(invalid.id, '--args', '["fixed"]'), {
     state: 'succeeded',
     retry_of: invalid.id,

@@ -39,7 +39,7 @@ export const workerConfigSchema = {
     type: listSetting(),
     env: 'CELERIAC_QUEUES',
     description:
-      'Queues that this worker consumes, separated by commas (-Q): executors, by name or queue, and with --import queues of plain tasks; default: local, predict, dc with --platforms, and those of --executor, or with --import celery.',
+      'Queues that this worker consumes, separated by commas (-Q): executors, by name or queue, and with --import queues of plain tasks; default: local, predict, dc with --platforms, and those of --executor, or with --import the default queue and those of the tasks.',
   }),
   ...plainTaskSettings,
   executor: setting({

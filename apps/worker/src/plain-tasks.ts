@@ -64,23 +64,26 @@ export function checkQueueConcurrency(
   )
 }
 
+/** Without `-Q`, the application says which queues it has. */
+export const choosePlainQueues = (
+  app: TaskApp | null,
+  { queues }: Partial<Pick<WorkerConfig, 'queues'>>,
+  given: readonly string[],
+): readonly string[] => (queues === null ? app?.listServedQueues?.() : undefined) ?? given
+
 /** What a worker needs to run the tasks of these modules. Throws CONFIG_INVALID when they cannot be loaded. */
 export async function plainTasksOf(
   settings: PlainTaskSettings & Partial<Pick<WorkerConfig, 'dataDir' | 'queues' | 'queueConcurrency'>>,
-  queues: readonly string[],
+  given: readonly string[],
   logger: Logger,
 ): Promise<PlainTasksOptions> {
   const { autoscale, dataDir, maxMemoryPerTaskChildMib: memoryMib } = settings
-  const queueConcurrency = checkQueueConcurrency(settings.queueConcurrency, queues)
   // Children have the same working directory, but a package must not depend on it.
   const modules = settings.import.map((name) => (name.startsWith('.') ? path.resolve(name) : name))
   const isolation = isolationOf[settings.pool]
   const app = await loadTaskApp(modules)
-  const defaultQueue = app.conf?.['task_default_queue']
-  if (settings.queues === null && typeof defaultQueue === 'string' && !queues.includes(defaultQueue))
-    logger.warn(
-      `this worker consumes ${queues.join(', ')}, but the application's default queue is ${defaultQueue}; pass -Q ${defaultQueue} to run its calls`,
-    )
+  const queues = choosePlainQueues(app, settings, given)
+  const queueConcurrency = checkQueueConcurrency(settings.queueConcurrency, queues)
   const childPool = (kind: 'process' | 'thread'): ChildPool =>
     new ChildPool({
       isolation: kind,

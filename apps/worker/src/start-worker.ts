@@ -36,7 +36,13 @@ import { createHealthApp } from './http-server.ts'
 import { reportMemory } from './memory-metrics.ts'
 import type { OperatorSettings } from './operator-executors.ts'
 import type { PlacementSettings } from './placement-settings.ts'
-import { hasInlineTasks, noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
+import {
+  choosePlainQueues,
+  hasInlineTasks,
+  noPlainTasks,
+  plainTasksOf,
+  type PlainTaskSettings,
+} from './plain-tasks.ts'
 import { newNodeName, prepareWorker, type PreparedWorker } from './prepare-worker.ts'
 import { sharePause } from './shared-pause.ts'
 import { StoreGuard } from './store-guard.ts'
@@ -239,7 +245,9 @@ export async function startDistributedWorker(
     topology: workerTopology(topology, {
       executors: served.executors.length > 0,
       // The application's own declaration of the queue takes precedence.
-      celeryQueue: served.plain.includes(celeryQueue) && app?.queueDeclarations?.has(celeryQueue) !== true,
+      celeryQueue:
+        choosePlainQueues(app, config, served.plain).includes(celeryQueue) &&
+        app?.queueDeclarations?.has(celeryQueue) !== true,
     }),
     name,
     logger: options.logger,

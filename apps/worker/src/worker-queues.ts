@@ -12,8 +12,8 @@ const builtInExecutors = ['local', 'predict']
 
 /**
  * What was asked for with `-Q`, each the name of an executor, the queue of one, or (with `--import`) any other queue. Else
- * `local`, `predict` and the own executors; with `--import` the queue that Celery's clients use by default and the own
- * executors: a program of plain tasks needs no Python. `dc` is among the defaults where platforms are configured.
+ * `local`, `predict` and the own executors; with `--import` Celery's default queue, which the application's queues
+ * then replace, and the own executors: a program of plain tasks needs no Python. `dc` is among the defaults where platforms are configured.
  * @throws AppError CONFIG_INVALID for an empty list
  */
 export function queuesToServe(

@@ -1,6 +1,6 @@
 import { buildTopology } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { noPlainTasks, plainTasksOf } from '../src/plain-tasks.ts'
 import { queuesToServe } from '../src/worker-queues.ts'
 
@@ -39,15 +39,12 @@ test('no queue at all is a fault of the configuration', () => {
 })
 
 test.each([
-  [null, 'p.celery', [expect.stringContaining('pass -Q celery')]],
-  [null, 'celery', []],
-  [['mail'], 'mail', []],
+  [null, 'p.celery', ['celery']],
+  [['mail'], 'mail', ['mail']],
 ])(
-  'with -Q %j, a worker on %s warns only if it misses the default queue unasked',
-  async (queues, served, warnings) => {
-    const warn = vi.fn()
+  "with -Q %j, a worker takes the application's queues unless it is given others",
+  async (queues, served, consumed) => {
     const settings = { ...noPlainTasks, queues, import: [`${import.meta.dirname}/plain-app.ts`] }
-    await plainTasksOf(settings, [served], { ...silentLogger(), warn })
-    expect(warn.mock.calls.flat()).toEqual(warnings)
+    expect((await plainTasksOf(settings, [served], silentLogger())).queues).toEqual(consumed)
   },
 )

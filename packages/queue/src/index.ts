@@ -105,9 +105,10 @@ export type { Transaction } from './outbox/transaction.ts'
 export { Celeriac } from './app/celeriac.ts'
 export type { EmbeddedWorker, EmbeddedWorkerOptions } from './app/embedded-workers.ts'
 export { GroupResult } from './app/group-result.ts'
-export type { TaskSchema } from './app/parameters.ts'
+export type { TaskSchema } from './app/task-schema.ts'
 export type { Route, RouteFunction, RouteRule, Routes } from './app/routes.ts'
-export { ArgumentsError, type TaskDeclarationOptions, type TaskHandler } from './app/task-declaration.ts'
+export { ArgumentsError } from './app/task-arguments.ts'
+export type { TaskDeclarationOptions, TaskHandler } from './app/task-declaration.ts'
 export { Task } from './app/task.ts'
 export {
   chain,

@@ -14,16 +14,15 @@ export async function unparkRetried(
   deps: CallDeps,
 ): Promise<TaskCallOutcomeView[]> {
   const retried = outcomes.flatMap(({ id, retried_as: retryId }) => (retryId === null ? [] : id))
-  const parked = new Set(
-    await mapInBatches(retried, async (batch) =>
-      (await requireHistory(deps).findCalls(batch)).flatMap(({ taskId, reason }) =>
-        reason === 'poison' || reason === 'malformed' ? taskId : [],
-      ),
-    ),
-  )
+  const calls = await mapInBatches(retried, (batch) => requireHistory(deps).findCalls(batch))
+  const listIds = (...reasons: readonly unknown[]): string[] =>
+    calls.filter(({ reason }) => reasons.includes(reason)).map(({ taskId }) => taskId)
+  const parked = new Set(listIds('poison', 'malformed'))
+  // Celery's own workers do not park the call of an unknown task, so its message may be missing.
+  const wanted = new Set([...parked, ...listIds('unknown_task')])
   try {
-    const queue = parked.size === 0 ? undefined : deps.fleet?.taskSite.parked
-    for (const id of (await queue?.discardCalls(parked)) ?? []) parked.delete(id)
+    const queue = wanted.size === 0 ? undefined : deps.fleet?.taskSite.parked
+    for (const id of (await queue?.discardCalls(wanted)) ?? []) parked.delete(id)
   } catch (err) {
     deps.logger.warn({ err }, 'the parked messages of retried calls could not be deleted')
   }

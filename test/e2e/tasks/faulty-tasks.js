@@ -19,6 +19,7 @@ export const app = new Celeriac({
   keyPrefix,
   defaultQueue: `${prefix}jobs`,
   delayQueueType: 'classic',
+  waitForNewerWorker: 0,
   queues: [
     { name: `${prefix}bounded`, deliveryLimit: 1, ...(broker.startsWith('amqp') && { type: 'quorum' }) },
   ],

@@ -62,12 +62,13 @@ dag:
 `)
   const sum = await app.sendTask<number>('tasks.add', [2, 3])
   expect(await sum.get({ timeout: 120 })).toBe(5)
-  await expect(app.sendTask('tasks.add', [1]).then((each) => each.get({ timeout: 120 }))).rejects.toThrow(
-    "add() missing 1 required positional argument: 'y'",
-  )
+  const unfit = await app.sendTask('tasks.add', [1])
   expect((await platform.api.waitFor(id, ['succeeded'], 30_000)).operators[0]).toMatchObject({
     worker: 'both@test',
   })
+  // It waits for a newer worker, and would disturb the next tests.
+  expect(await unfit.status()).toBe('PENDING')
+  await unfit.revoke()
   const replies = await app.control.inspect.activeQueues({ destination: ['both@test'], timeout: 120 })
   expect(
     replies

@@ -57,6 +57,16 @@ test('a child that crashes, hangs or floods its connection costs one call, and e
   expect(worker.output).toContain('the option celeraic of the task misbehave has no effect')
 }, 300_000)
 
+test('a call of a new task, or with a new argument, waits for the next release', async () => {
+  const { app, start } = await useProbes('redis')
+  const old = await start(['-n', 'old'], { PROBES_RELEASE: 'old' })
+  const results = [await app.sendTask('wave'), await app.sendTask('greet', ['ann'], { title: 'dr ' })]
+  await vi.waitFor(() => expect(old.output.split('waits for a newer worker')).toHaveLength(3), patiently)
+  old.child.kill('SIGTERM')
+  await start(['-n', 'new'], { PROBES_RELEASE: 'new' })
+  expect(await Promise.all(results.map((each) => each.get({ timeout: 120 })))).toEqual(['waved', 'dr ann'])
+})
+
 test('what the worker cannot do is refused at the start, by name', async () => {
   const worker = (await useProbes('redis')).launch([], { PROBES_FAULT: 'settings' })
   expect(await worker.closed).toBe(78)

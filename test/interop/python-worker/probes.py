@@ -15,6 +15,13 @@ from shop import FOLDER, PREFIX, app
 from celeriac.history import install
 
 install(app, prefix=PREFIX, record_calls=False)
+if os.environ.get("PROBES_RELEASE"):
+    app.conf.celeriac_wait_for_newer_worker = None
+if os.environ.get("PROBES_RELEASE") == "old":
+    app.task(name="greet")(lambda name: name)
+if os.environ.get("PROBES_RELEASE") == "new":
+    app.task(name="greet")(lambda name, title="": title + name)
+    app.task(name="wave")(lambda: "waved")
 signals.heartbeat_sent.connect(lambda **_: None, weak=False)
 
 

@@ -20,6 +20,8 @@ IMPORTED_BY = os.getpid()
 app = Celery("shop", broker=SETUP["broker"], backend=SETUP["backend"])
 app.conf.update(
     accept_content=["json", "pickle"],
+    # Prefork fails an unknown task at once, and most tests compare the two.
+    celeriac_wait_for_newer_worker=0,
     broker_transport_options=SETUP["transport"],
     result_backend_transport_options={"global_keyprefix": SETUP["key_prefix"]},
     control_exchange=f"{PREFIX}celery",

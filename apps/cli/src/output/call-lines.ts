@@ -83,7 +83,7 @@ export function* callLines(call: TaskCallView, io: Io): Generator<string> {
     repeated:
       call.executions && `one attempt ran ${call.executions} times: its message was delivered or sent again`,
     queue: call.queue,
-    args: call.args,
+    args: call.args === '[]' ? null : call.args,
     kwargs: call.kwargs,
     tags: call.tags?.join(', '),
     result: call.result,

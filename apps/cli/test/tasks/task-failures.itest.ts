@@ -54,7 +54,7 @@ test.each(['Redis', 'PostgreSQL'])(
     const { next_cursor: cursor } = await json('list', '--limit', '2')
     expect(await list('--cursor', cursor)).toHaveLength(1)
     const [third] = await list('--error', 'NO 3')
-    expect(third).toMatchObject({ name: 'part', args: '(3,)', state: 'failed' })
+    expect(third).toMatchObject({ name: 'part', args: '[3]', state: 'failed' })
     expect((await run('list', '--state', 'running')).err).toContain('only failed and rejected')
     expect((await run('retry', '--all')).err).toContain('would retry 3 calls')
     expect((await run('retry', 'nobody')).out).toContain('not_found')

@@ -137,7 +137,7 @@ test('editors see the masked steps of a durable call that waits, whatever the sa
   await expect
     .poll(async () => (await showBoth()).map(({ state, steps }) => [state, steps?.at(-1).outcome]), patience)
     .toEqual([
-      ['succeeded', "{'password': '***'}"],
+      ['succeeded', "{ password: '***' }"],
       ['succeeded', '***'],
     ])
   expect(JSON.stringify([waiting, await showBoth()])).not.toContain('visa')

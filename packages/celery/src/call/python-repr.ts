@@ -18,9 +18,21 @@ export interface ReprOptions {
   readonly isTuple?: boolean
 }
 
+/** How a language writes the parts of a value. `room` is the number of characters that are left. */
+export interface Notation {
+  readonly braces: readonly [open: string, close: string]
+  key(key: string, room: number): string
+  scalar(value: TaskValue, room: number): string
+}
+
+const python: Notation = { braces: ['{', '}'], key: (key, room) => textRepr(key, room), scalar: scalarRepr }
+
 /** @internal */
-export function pythonRepr(value: TaskValue, options: ReprOptions = {}): string {
-  const writer = new ReprWriter(options.maxLength ?? 1_024, options.maxDepth ?? 3)
+export const pythonRepr = (value: TaskValue, options: ReprOptions = {}): string =>
+  writeRepr(value, options, python)
+
+export function writeRepr(value: TaskValue, options: ReprOptions, notation: Notation): string {
+  const writer = new ReprWriter(options.maxLength ?? 1_024, options.maxDepth ?? 3, notation)
   writer.write(value, 0, options.isTuple ?? false)
   return writer.text
 }
@@ -31,8 +43,10 @@ class ReprWriter {
   #room: number
   #isCut = false
   readonly #maxDepth: number
+  readonly #notation: Notation
 
-  constructor(maxLength: number, maxDepth: number) {
+  constructor(maxLength: number, maxDepth: number, notation: Notation) {
+    this.#notation = notation
     this.#room = maxLength
     this.#maxDepth = maxDepth
   }
@@ -47,13 +61,15 @@ class ReprWriter {
         this.write(item, depth + 1),
       )
     } else if (isMapping(value)) {
-      this.#writeContainer('{', '}', depth, orderedEntries(value), ([key, entry]) => {
-        this.#put(() => textRepr(key, this.#room))
+      const entries = orderedEntries(value)
+      const [open, close] = entries.length === 0 ? python.braces : this.#notation.braces
+      this.#writeContainer(open, close, depth, entries, ([key, entry]) => {
+        this.#put(() => this.#notation.key(key, this.#room))
         this.#put(() => ': ')
         this.write(entry, depth + 1)
       })
     } else {
-      this.#put(() => scalarRepr(value, this.#room))
+      this.#put(() => this.#notation.scalar(value, this.#room))
     }
   }
 
@@ -131,10 +147,10 @@ function scalarRepr(value: TaskValue, room: number): string {
 }
 
 /** Celery's own form: quotes are escaped, nothing else is. */
-const textRepr = (text: string, room: number): string => `'${cut(text, room).replaceAll("'", "\\'")}'`
+export const textRepr = (text: string, room: number): string => `'${cut(text, room).replaceAll("'", "\\'")}'`
 
 /** Cut between words, as Celery cuts texts. */
-function cut(text: string, room: number): string {
+export function cut(text: string, room: number): string {
   if (lengthOf(text) < room) return text
   const start = Array.from(text.slice(0, 2 * room))
     .slice(0, room)

@@ -50,7 +50,11 @@ export async function describeCeleryTasks(
     delayQueueType: manifest.delay_queue_type,
     history: manifest.history,
     accept: ['json', ...readableFormats.filter((format) => manifest.accept.includes(format))],
-    ...defined({ limitStore: manifest.limit_store, keyPrefix: manifest.key_prefix }),
+    ...defined({
+      limitStore: manifest.limit_store,
+      keyPrefix: manifest.key_prefix,
+      waitForNewerWorker: manifest.wait_for_newer_worker,
+    }),
   }).forWorker()
   const limits = base.limits as AppLimits
   const problems = [...addLimits(manifest, limits), ...checkBeat(manifest, limits)]
@@ -118,7 +122,19 @@ function checkManifest(manifest: Manifest, prefix: string): void {
   if (problems.length > 0) throw refusal(problems)
 }
 
-function registerTask({ name, parameters, celeriac: { tags }, options }: ManifestTask): RegisteredTask {
+function registerTask(described: ManifestTask): RegisteredTask {
+  const {
+    name,
+    parameters,
+    celeriac: { tags },
+    options,
+    keywords,
+    most_args: mostArgs,
+  } = described
+  // A base class may take private arguments out before it calls the function.
+  const isKnown = (key: string): boolean => keywords === null || keywords.includes(key) || key.startsWith('_')
+  const accepts: RegisteredTask['accepts'] = (args, kwargs) =>
+    args.length <= (mostArgs ?? Infinity) && Object.keys(kwargs).every(isKnown)
   const listTags = (args: Readonly<Record<string, unknown>>): string[] =>
     (tags ?? []).flatMap((tag) => {
       const value = args[tag] as string | number | null | undefined
@@ -128,6 +144,7 @@ function registerTask({ name, parameters, celeriac: { tags }, options }: Manifes
     name,
     parameterNames: parameters,
     isPositional: false,
+    accepts,
     sendsEvents: options.sendsEvents,
     options: { ...options, ...(tags && { tags: listTags }) },
     run: (): never => {

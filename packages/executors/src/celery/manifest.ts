@@ -39,6 +39,9 @@ const taskSchema = z.object({
   name: z.string(),
   /** The names of the positional parameters, without `self`. */
   parameters: z.array(z.string()),
+  /** The arguments that the function can take. Null stands for `**kwargs` or `*args`. */
+  keywords: z.array(z.string()).nullable(),
+  most_args: z.int().nullable(),
   /** The task's option `celeriac`, which stock Celery ignores. */
   celeriac: optionSchema,
   /** With that option, every named parameter and its default. */
@@ -78,6 +81,7 @@ const manifestSchema = z.object({
   max_tasks: z.int().nullable(),
   max_kib: z.number().nullable(),
   start_timeout: seconds,
+  wait_for_newer_worker: z.number().nonnegative().nullable(),
   sends_events: z.boolean(),
   history,
   tasks: z.array(taskSchema),

@@ -79,7 +79,7 @@ export interface CeleriacOptions
   readonly resultExpires?: number | null
   /** Revocations are stored for this many seconds, which must exceed the longest wait of a call. @default for ever */
   readonly revocationExpires?: number | null
-  /** A call whose task or arguments a worker does not know waits this many seconds for a newer worker. @default it fails at once */
+  /** A call whose task or arguments a worker does not know waits this many seconds for a newer worker. @default 600 */
   readonly waitForNewerWorker?: number
   /** This is Celery's `global_keyprefix` for a `redis://` backend. */
   readonly keyPrefix?: string
@@ -90,7 +90,7 @@ export interface CeleriacOptions
   /** Delayed calls wait in queues of this type. All who share a broker must agree on it. @default `quorum` */
   readonly delayQueueType?: QueueSpec['type']
   /** These options hold for every task that does not say otherwise. */
-  readonly taskDefaults?: TaskDeclarationOptions
+  readonly taskDefaults?: Omit<TaskDeclarationOptions, 'formerSteps'>
   /** Store PENDING before a call is sent, so that an unknown id can be told from a waiting task. @default with `postgres://` */
   readonly trackPending?: boolean
   /** Store calls with their results, as Celery's `result_extended`. @default false */
@@ -178,6 +178,14 @@ const taskDefaults = z.strictObject({
 })
 
 const taskOptions = taskDefaults.extend({
+  formerSteps: z
+    .record(z.string().min(1), z.string().min(1).nullable())
+    .refine(
+      (names) =>
+        Object.entries(names).every(([from, to]) => to === null || from.endsWith('*') === to.endsWith('*')),
+      'a name that ends in * needs a new name that ends in * too',
+    )
+    .optional(),
   schedule: taskScheduleSchema.optional(),
   onFailure: z.custom(isFunction, 'a function is expected').optional(),
 })

@@ -15,13 +15,14 @@ import {
   type TaskNode,
 } from '@celeriac/celery'
 import { AppError, type Instant, type MarkedTransaction } from '@celeriac/core'
-import { activeTracer, newId, tracePublishing } from '@celeriac/runtime'
+import { activeTracer, newId, systemClock, tracePublishing, within } from '@celeriac/runtime'
 import { Signature } from '../canvas/signature.ts'
 import type { ControlClient } from '../control/control-client.ts'
 import { hasChosenId, identifyCanvas } from '../identity/identify-canvas.ts'
 import { deferToCommit } from '../identity/identify-calls.ts'
 import { markTransaction, type Transaction } from '../outbox/transaction.ts'
 import { viewOfCall } from '../result/call-view.ts'
+import { clearIds } from '../result/own-results.ts'
 import { CallBatcher } from '../result/postgres/call-batcher.ts'
 import { isSharedBackend } from '../result/revocation-records.ts'
 import { madeHeader, replacesHeader } from '../revocation/call-time.ts'
@@ -50,7 +51,11 @@ interface Prepared {
   readonly node: Node
   readonly options: SignatureOptions
   readonly access: ResultAccess
+  /** The states that earlier calls have left under the ids that the program has chosen. */
+  readonly earlier?: Promise<readonly (TaskMeta | undefined)[]>
 }
+
+const clearingMs = 2_000
 
 type PreparedPlan = Pick<CanvasPlan, 'steps' | 'result'> & Pick<Prepared, 'access'>
 
@@ -63,6 +68,7 @@ export class Caller {
     const found = await (await this.#deps.access.backend()).find(ids)
     return ids.map((id) => found.get(id))
   }, 1_000)
+  #lastClearing: Promise<void> | undefined
 
   constructor(deps: CallerDeps) {
     this.#deps = deps
@@ -85,7 +91,9 @@ export class Caller {
     if (middleware.wrapsCalls || this.#ownContext() !== null || calls.some((call) => isReplacing(call, {})))
       return Promise.all(calls.map((call) => this.apply(call, {})))
     const publisher = await connections.publisher.get()
-    const plans = calls.map((call) => this.#plan(this.#prepare(call, {})))
+    const prepared = calls.map((call) => this.#prepare(call, {}))
+    const plans = prepared.map((each) => this.#plan(each))
+    if (prepared.some(({ earlier }) => earlier !== undefined)) await this.#clearIds(prepared)
     await publisher.run(plans.flatMap(({ steps }) => steps))
     return plans.map((plan) => this.#resultOfPlan(plan))
   }
@@ -134,23 +142,37 @@ export class Caller {
     )
     const [dict, identified] = identifyCanvas([dictOf(call), options], instance)
     const ids = [options, ...tasksOf(node).map((task) => task.options)].flatMap(({ task_id: id }) => id ?? [])
-    return {
-      call: dict,
-      node: nodeFromDict(dict),
-      options: identified,
-      access: this.#accessFor(instance, ids),
-    }
+    const { backend } = this.#deps.connections
+    const earlier = Promise.all(isSharedBackend(backend) ? ids.map((id) => this.#states.add(id)) : []).catch(
+      () => [],
+    )
+    const access = this.#accessFor(instance, earlier)
+    return { call: dict, node: nodeFromDict(dict), options: identified, access, earlier }
   }
 
-  /** Reads the states that earlier calls left under these ids, so that the handle can ignore them. Sending does not wait for that. */
-  #accessFor(instance: CallInstance, ids: readonly string[]): ResultAccess {
-    const { access, connections } = this.#deps
-    const earlier = Promise.all(
-      isSharedBackend(connections.backend) ? ids.map((id) => this.#states.add(id)) : [],
-    ).catch(() => [])
+  /**
+   * Deletes the ends of earlier calls, because a lookup would show them, and Celery's workers would not replace them.
+   * Calls go on in their order. If the backend is unreachable, they are sent all the same.
+   */
+  #clearIds(prepared: readonly Prepared[]): Promise<void> {
+    const read = within(
+      clearingMs,
+      Promise.all(prepared.map(async ({ earlier = [] }) => earlier)),
+      systemClock,
+    )
+    const cleared = read.then(async (states) => {
+      const stored = (states ?? []).flat().filter((meta) => meta !== undefined)
+      if (stored.length > 0) await clearIds(await this.#deps.access.backend(), stored)
+    })
+    return (this.#lastClearing = Promise.allSettled([this.#lastClearing, cleared]).then(() => undefined))
+  }
+
+  /** The handle ignores the earlier states, which stay until the call ends if it is made in a transaction. */
+  #accessFor(instance: CallInstance, earlier: NonNullable<Prepared['earlier']>): ResultAccess {
+    const { access } = this.#deps
     return {
       ...access,
-      backend: async () => viewOfCall(await access.backend(), instance, connections, await earlier),
+      backend: async () => viewOfCall(await access.backend(), instance, await earlier),
       findRetry: async (id) => access.findRetry?.(id, instance),
     }
   }
@@ -158,6 +180,7 @@ export class Caller {
   async #sendNow(prepared: Prepared): Promise<AnyResult> {
     const { call, options, access } = prepared
     const context = this.#ownContext()
+    if (prepared.earlier !== undefined) await this.#clearIds([prepared])
     // The worker knows the ids that follow from the task, and remembers its children.
     if (context !== null) {
       const dict = dictOf(call)

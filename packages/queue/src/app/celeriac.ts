@@ -1,11 +1,11 @@
 import { hasNone, type ResultTuple, type TaskObject, type TaskValue } from '@celeriac/celery'
-import type { z } from 'zod'
 import { exposeBacklog } from '../backlog/app-backlog.ts'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { purgeQueue, type PurgeOptions } from '../control/purge-queue.ts'
 import { QueueHandle } from '../control/queue-handle.ts'
-import type { DurableContext } from '../durable/durable-context.ts'
+import { listCallingFiles } from '../durable/declaring-files.ts'
+import type { Arrived, DurableContext } from '../durable/durable-context.ts'
 import { emitEvent } from '../durable/events.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import type { FailedCall, FailureFilter } from '../failures/failed-call.ts'
@@ -33,10 +33,10 @@ import { DeclaredTasks } from './declared-tasks.ts'
 import { EmbeddedWorkers, type EmbeddedWorker, type EmbeddedWorkerOptions } from './embedded-workers.ts'
 import { GroupResult, resultOfTuple } from './group-result.ts'
 import { MiddlewareStack, type Middleware } from './middleware.ts'
-import type { TaskSchema } from './parameters.ts'
 import type { Sendable, SendableKwargs } from './sendable.ts'
 import { Task } from './task.ts'
 import { TaskDeclaration, type TaskDeclarationOptions, type TaskHandler } from './task-declaration.ts'
+import type { OutputOf, TaskSchema } from './task-schema.ts'
 import { testSeam, type Substitutes, type TestSeam } from './test-seam.ts'
 
 /**
@@ -88,18 +88,18 @@ export class Celeriac {
   }
 
   /**
-   * Declares a task. `schema` says what it takes: `z.tuple([...])` by position, `z.object({...})` by name; the handler gets
-   * what the schema gives, and the context.
+   * Declares a task. `schema` is any Standard Schema: a tuple takes arguments by position, and any other one value. The
+   * handler gets what the schema gives, and the context.
    * @throws AppError CONFIG_INVALID
    */
   task<const Schema extends TaskSchema, Result, const Durable extends boolean = false>(
     name: string,
     schema: Schema,
     handler: (
-      args: z.output<Schema>,
+      args: OutputOf<Schema>,
       context: Durable extends true ? DurableContext : TaskContext,
     ) => Result | Promise<Result>,
-    options: TaskDeclarationOptions<z.output<Schema>> & { readonly durable?: Durable } = {},
+    options: TaskDeclarationOptions<OutputOf<Schema>> & { readonly durable?: Durable } = {},
   ): Task<Schema, Awaited<Result>> {
     checkTaskOptions(name, options)
     const declared = { ...this.#options.taskDefaults, ...options }
@@ -110,6 +110,8 @@ export class Celeriac {
       declared,
       this.#middleware,
     )
+    // oxlint-disable-next-line typescript/unbound-method -- It only marks a place in the stack.
+    if (declared.durable === true) declaration.declaringFiles = listCallingFiles(Celeriac.prototype.task)
     this.#limits.check(declaration)
     this.#tasks.add(declaration as unknown as TaskDeclaration)
     this.#limits.add(declaration)
@@ -161,11 +163,11 @@ export class Celeriac {
   async apply<Result>(
     call: Signature<never, Result> | SignatureLike,
     applyOptions: ApplyOptions & InTransaction = {},
-  ): Promise<AnyResult<Result>> {
+  ): Promise<AnyResult<Arrived<Result>>> {
     refuseArgumentList(applyOptions, 'apply(signature, { args, kwargs, ...options })')
     const { args = [], kwargs = {}, tx, ...options } = applyOptions
     const given = args.length === 0 && hasNone(kwargs) ? call : withArguments(call, args, kwargs)
-    return (await this.#caller.apply(given, signatureOptionsOf(options), tx)) as AnyResult<Result>
+    return (await this.#caller.apply(given, signatureOptionsOf(options), tx)) as AnyResult<Arrived<Result>>
   }
 
   /**
@@ -175,8 +177,8 @@ export class Celeriac {
   async applyMany<Result>(
     calls: readonly (Signature<never, Result> | SignatureLike)[],
     { tx }: InTransaction = {},
-  ): Promise<readonly AnyResult<Result>[]> {
-    return (await this.#caller.applyMany(calls, tx)) as readonly AnyResult<Result>[]
+  ): Promise<readonly AnyResult<Arrived<Result>>[]> {
+    return (await this.#caller.applyMany(calls, tx)) as readonly AnyResult<Arrived<Result>>[]
   }
 
   /** Gives the result of the task with this id, without asking the backend. */
@@ -219,7 +221,7 @@ export class Celeriac {
   }
 
   /**
-   * Gives a value to every `ctx.waitFor` of this event, now and in the next seven days. Resolves with false if the event
+   * Gives a value to every `ctx.waitFor` of this event, in the calls that are open or begin within seven days. Resolves with false if the event
    * already has one. @throws AppError CONFIG_INVALID, BROKER_MESSAGE_UNENCODABLE, STORE_UNAVAILABLE
    */
   emit(event: string, value?: Sendable): Promise<boolean> {

@@ -17,6 +17,7 @@ import { InProcessServer } from './in-process-server.ts'
 import { OnFirstUse } from './on-first-use.ts'
 import { outgoingMessages } from './outgoing-messages.ts'
 import { ownConnection } from './own-connection.ts'
+import { listServedQueues } from './served-queues.ts'
 import type { Substitutes } from './test-seam.ts'
 
 /** Everything through which an application reaches a server, so that a test can replace it as a whole. Connects on first use. */
@@ -97,7 +98,8 @@ export class Connections {
   /** The part of a worker's application that follows from the options. */
   async describeForWorker(): Promise<Omit<TaskApp, 'tasks'>> {
     const { controlCommands = {}, resultExtended = false, inheritPriority = false, broker } = this.options
-    const { waitForNewerWorker } = this.options
+    // Only this process can run the calls of the memory broker.
+    const { waitForNewerWorker = this.inProcess === null ? undefined : 0 } = this.options
     const { prefix, declarations, delayQueueType } = this.#destinationOptions()
     return {
       ...(typeof broker === 'string' ? { broker: { url: broker, prefix } } : {}),
@@ -116,6 +118,7 @@ export class Connections {
         watchTasks: (onTask) => this.#tasks.watch(onTask),
       },
       listQueues: () => this.listQueues(),
+      listServedQueues: () => listServedQueues(this.options, this.defaultQueue, this.#tasks),
       queueDeclarations: declarations,
       delayQueueType,
       controlCommands: new Map(Object.entries(controlCommands)),

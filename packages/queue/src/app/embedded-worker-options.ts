@@ -6,7 +6,7 @@ import type { InProcessServer } from './in-process-server.ts'
 
 /** The options of `app.worker()`. Times are seconds. */
 export interface EmbeddedWorkerOptions {
-  /** @default the queues of `queueConcurrency`, or the application's default queue */
+  /** @default the queues of `queueConcurrency`, or else the default queue and those of the declared tasks */
   readonly queues?: readonly string[]
   /** Tasks at a time, of all queues together. @default 10, or the sum of `queueConcurrency` if that is more */
   readonly concurrency?: number

@@ -50,7 +50,7 @@ export async function startEmbeddedWorker(
   check(optionsSchema, options, 'the worker options are invalid')
   if (isPoolChild())
     throw invalid('the task module calls app.worker() when it is loaded; start the worker in another module')
-  const { broker: given, prefix = '', defaultQueue = `${prefix}celery`, clock } = appOptions
+  const { broker: given, prefix = '', clock } = appOptions
   const { queueConcurrency = {} } = options
   const named = Object.keys(queueConcurrency)
   const slots = Object.values(queueConcurrency).reduce((sum, each) => sum + each, 0)
@@ -59,14 +59,13 @@ export async function startEmbeddedWorker(
     concurrency = Math.max(10, slots),
     drainTimeout = 30,
   } = options
-  const {
-    logger = appOptions.logger ?? createErrorLogger(),
-    queues = named.length > 0 ? named : [defaultQueue],
-  } = options
+  const { logger = appOptions.logger ?? createErrorLogger() } = options
+  const chosen = options.queues ?? (named.length > 0 ? named : undefined)
+  const app = await host.forWorker()
+  const queues = chosen ?? app.listServedQueues?.() ?? []
   const unserved = named.filter((queue) => !queues.includes(queue))
   if (unserved.length > 0) throw invalid(`queueConcurrency names ${unserved.join(', ')}; add that to queues`)
   const { isolation, prefetchMultiplier, timeLimit, softTimeLimit, taskEvents: sendsEvents } = options
-  const app = await host.forWorker()
   const plain: PlainTasksOptions = {
     app,
     queues,
@@ -119,6 +118,19 @@ export async function startEmbeddedWorker(
   } catch (error) {
     await connection?.stop()
     throw error
+  }
+  if (chosen === undefined) {
+    // A program may declare further tasks after it has started its worker.
+    const served = new Set(queues)
+    const serveLateTask = (): void => {
+      for (const queue of app.listServedQueues?.() ?? [])
+        if (!served.has(queue) && served.add(queue))
+          worker.plain
+            ?.addQueue(queue)
+            .catch((err: unknown) => logger.error({ err, queue }, 'a queue is not consumed'))
+    }
+    serveLateTask()
+    void stopped.then(app.tasks.watch?.(serveLateTask))
   }
   return {
     name,

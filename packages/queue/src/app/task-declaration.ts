@@ -1,15 +1,9 @@
+import { callHeader, type TaskCall, type TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
 import type { z } from 'zod'
-import {
-  decodeJson,
-  encodeJson,
-  TaskError,
-  type TaskCall,
-  type TaskObject,
-  type TaskValue,
-} from '@celeriac/celery'
 import { digest } from '../durable/journal-records.ts'
-import { CallInput, digestShape } from '../durable/kept-input.ts'
-import type { KeptInput } from '../durable/step-protocol.ts'
+import { CallInput, digestShape, type InputKeeper } from '../durable/kept-input.ts'
+import { retriedMark, type KeptInput } from '../durable/step-protocol.ts'
+import { WholeInput } from '../durable/whole-input.ts'
 import { withSteps } from '../durable/with-steps.ts'
 import type { TaskLimitOptions } from '../limits/limit-options.ts'
 import {
@@ -20,20 +14,14 @@ import {
 } from '../worker/plain/app/registered-task.ts'
 import type { TaskContext } from '../worker/plain/app/task-context.ts'
 import type { MiddlewareStack } from './middleware.ts'
-import {
-  bindArguments,
-  checkedSchema,
-  parametersOf,
-  type BoundArguments,
-  type Parameters,
-  type TaskSchema,
-} from './parameters.ts'
-import { parseWireValues } from './wire-values.ts'
+import { ArgumentsError, TaskArguments, type SentArguments } from './task-arguments.ts'
+import { andThen, type MaybePromise, type OutputOf, type TaskSchema } from './task-schema.ts'
+import { checkedHeader } from './unknown-keys.ts'
 
 /** How a task is run, and how it is called unless the call says otherwise. Times are seconds. */
 export interface TaskDeclarationOptions<Args = never>
   extends Omit<TaskOptions, 'retryFor'>, TaskLimitOptions<Args> {
-  /** Errors that are retried without being asked to: their classes, or a test. @default none */
+  /** Errors that are retried without being asked to: their classes, or a test. @default every error with `retryBackoff`, and otherwise none */
   readonly retryFor?: ErrorFilter
   /**
    * Labels by which you find a call, such as `customer:42`: up to 10, of up to 128 characters. It gets the arguments with their
@@ -64,20 +52,9 @@ export interface TaskDeclarationOptions<Args = never>
 
 /** `args` are those that the schema gave: a list for a tuple, an object for an object. */
 export type TaskHandler<Schema extends TaskSchema, Result> = (
-  args: z.output<Schema>,
+  args: OutputOf<Schema>,
   context: TaskContext,
 ) => Result | Promise<Result>
-
-/** The arguments have values that the task does not take; the fields are named. */
-export class ArgumentsError extends TaskError {
-  constructor(task: string, problems: readonly { readonly path: string; readonly message: string }[]) {
-    const text = problems.map(({ path, message }) => `${path}: ${message}`).join('; ')
-    super([`the arguments of ${task} are not valid: ${text}`], {
-      excType: 'ValidationError',
-      excModule: 'celeriac.errors',
-    })
-  }
-}
 
 /** A task as this program declares it: the worker runs it, callers are checked against it. */
 export class TaskDeclaration<
@@ -90,8 +67,10 @@ export class TaskDeclaration<
   readonly takesFailure: boolean
   /** @internal */
   readonly onFailure: RegisteredTask['onFailure']
-  readonly #schema: Schema
-  readonly #parameters: Parameters
+  /** @internal */
+  declaringFiles: readonly string[] = []
+  /** @internal */
+  readonly arguments: TaskArguments
   readonly #middleware: MiddlewareStack | null
   readonly #handler: TaskHandler<Schema, Result>
   readonly #durable: ReturnType<typeof withSteps<Result>> | null
@@ -104,16 +83,20 @@ export class TaskDeclaration<
     declared: TaskDeclarationOptions,
     middleware: MiddlewareStack | null = null,
   ) {
-    const { retryFor, onFailure, ...options } = declared
+    const {
+      retryFor = typeof declared.retryBackoff === 'number' ? (): boolean => true : undefined,
+      onFailure,
+      ...options
+    } = declared
     this.name = name
     this.declared = declared
     this.options = retryFor === undefined ? options : { ...options, retryFor: toErrorTest(retryFor) }
     this.takesFailure = declared.takesFailure ?? false
     this.onFailure =
       onFailure &&
-      ((call, kept, error, context) => onFailure(this.#readFailed(call, kept) as never, error, context))
-    this.#schema = schema
-    this.#parameters = parametersOf(checkedSchema(name, schema))
+      ((call, kept, error, context) =>
+        andThen(this.#readFailed(call, kept), (args) => onFailure(args as never, error, context)))
+    this.arguments = new TaskArguments(name, schema)
     this.#handler = handler
     this.#durable = declared.durable === true ? withSteps(handler, this, middleware) : null
     this.#middleware = middleware
@@ -121,22 +104,24 @@ export class TaskDeclaration<
 
   /** @internal */
   get parameterNames(): readonly string[] {
-    return this.#parameters.named.map(({ name }) => name)
+    return this.arguments.parameters.named.map(({ name }) => name)
   }
 
   /** Whether the schema is a tuple. */
   get isPositional(): boolean {
-    return this.#parameters.isTuple
+    return this.arguments.parameters.isTuple
   }
 
-  /** @throws TypeError with Python's text when the arguments do not fit the parameters */
-  check(args: readonly TaskValue[], kwargs: TaskObject): BoundArguments {
-    return bindArguments(this.name, this.#parameters, args, kwargs)
+  /** @throws TypeError when the arguments do not fit the parameters */
+  check(args: readonly TaskValue[], kwargs: TaskObject): unknown {
+    return this.arguments.bind(args, kwargs)
   }
 
   /** @internal */
   fingerprint(part?: 'limits'): string {
-    if (part === undefined) return digest(String(this.#handler), digestShape(this.#schema))
+    const { schema, parameters } = this.arguments
+    if (part === undefined)
+      return digest(String(this.#handler), parameters.isZod === true ? digestShape(schema as z.ZodType) : '')
     const { unique, concurrency, rate } = this.declared
     return (this.#limitsFingerprint ??= digest(
       JSON.stringify([unique, concurrency, rate], (_, value: unknown) =>
@@ -146,50 +131,44 @@ export class TaskDeclaration<
   }
 
   /**
-   * The arguments as the handler gets them. With `isAccepted`, unknown fields are dropped and no refinement fails.
+   * Gives the arguments for keys and tags: parsed, or as they were sent if the schema is asynchronous. Unknown fields are
+   * dropped, so that a call keeps its place while it waits for a newer worker. With `isAccepted`, no refinement fails.
    * @throws TypeError, ArgumentsError
    */
-  read(args: readonly TaskValue[], kwargs: TaskObject, isAccepted = false): z.output<Schema> {
-    const input = isAccepted ? new CallInput(this.#schema, this.#parameters, args, kwargs) : null
-    const restored = input === null || this.accepts(args, kwargs) ? null : input.restore()
-    if (restored?.problems.length === 0) return restored.value as z.output<Schema>
-    const parsed = parseWireValues(this.#schema, this.check(args, kwargs))
-    if (parsed.success) return parsed.data as z.output<Schema>
-    const { named } = this.#parameters
-    throw new ArgumentsError(
-      this.name,
-      parsed.error.issues.map(({ path: [first, ...rest], message }) => ({
-        path: [typeof first === 'number' ? (named[first]?.name ?? first) : first, ...rest].join('.'),
-        message,
-      })),
-    )
+  read(args: readonly TaskValue[], kwargs: TaskObject, isAccepted = false): OutputOf<Schema> {
+    let parsed: unknown
+    try {
+      parsed = this.arguments.parseKnown({ args, kwargs })
+    } catch (error) {
+      if (!isAccepted) throw error
+      parsed = andThen(this.#openInput(args, kwargs).restore(), ({ value, problems }) => {
+        if (problems.length > 0) throw error
+        return value
+      })
+    }
+    if (!(parsed instanceof Promise)) return parsed
+    parsed.catch(() => undefined)
+    return this.check(args, kwargs)
   }
 
   /** @internal */
-  accepts(args: readonly TaskValue[], kwargs: TaskObject): boolean {
+  accepts(args: readonly TaskValue[], kwargs: TaskObject, headers: TaskObject = {}): MaybePromise<boolean> {
     try {
-      this.read(args, kwargs)
-      return true
+      const parsed = this.#parse(args, kwargs, headers)
+      return parsed instanceof Promise
+        ? parsed.then(
+            () => true,
+            () => false,
+          )
+        : true
     } catch {
       return false
     }
   }
 
-  /** Rejects a call that the worker would reject. @throws TypeError, ArgumentsError */
-  checkCall(args: readonly TaskValue[], kwargs: TaskObject): void {
-    if (!this.#isInvalid(this.check(args, kwargs))) return
-    // The worker sees the values as they arrive: a URL, for example, has become a string by then.
-    const arrived = decodeJson(encodeJson([args, kwargs], { nonFinite: 'write' }))
-    this.read(...(arrived as [readonly TaskValue[], TaskObject]))
-  }
-
-  /** A transform or refinement that throws here may depend on the worker's environment, so the worker decides. */
-  #isInvalid(bound: BoundArguments): boolean {
-    try {
-      return !this.#schema.safeParse(bound).success
-    } catch {
-      return false
-    }
+  /** Gives the arguments to send. @throws TypeError, ArgumentsError if the worker would reject them */
+  checkCall(args: readonly TaskValue[], kwargs: TaskObject): MaybePromise<SentArguments> {
+    return this.declared.typing === false ? { args, kwargs } : this.arguments.prepare({ args, kwargs })
   }
 
   run(args: readonly TaskValue[], kwargs: TaskObject, context: TaskContext): Result | Promise<Result> {
@@ -200,13 +179,15 @@ export class TaskDeclaration<
   }
 
   /** Gives the arguments for `onFailure`. It may need the valid fields of an invalid call, so only the invalid ones throw. */
-  #readFailed({ args, kwargs }: TaskCall, given: KeptInput | undefined): object {
-    const input = new CallInput(this.#schema, this.#parameters, args, kwargs)
+  async #readFailed({ args, kwargs }: TaskCall, given: KeptInput | undefined): Promise<unknown> {
+    const input = this.#openInput(args, kwargs)
     const kept = given?.digest === input.digest ? given : undefined
-    if (kept === undefined && this.accepts(args, kwargs)) return this.read(args, kwargs)
-    const { value, problems } = input.restore(kept, kept === undefined)
-    for (const problem of problems)
+    if (kept === undefined && (await this.accepts(args, kwargs)))
+      return this.arguments.parse({ args, kwargs })
+    const { value, problems } = await input.restore(kept, kept === undefined)
+    for (const problem of typeof value === 'object' && value !== null ? problems : [])
       Object.defineProperty(value, problem.path, {
+        configurable: true,
         get: () => {
           throw new ArgumentsError(this.name, [problem])
         },
@@ -214,20 +195,52 @@ export class TaskDeclaration<
     return value
   }
 
+  #openInput(args: readonly TaskValue[], kwargs: TaskObject): InputKeeper {
+    return new (this.arguments.parameters.isZod === true ? CallInput : WholeInput)(
+      this.arguments,
+      args,
+      kwargs,
+    )
+  }
+
+  #parse(args: readonly TaskValue[], kwargs: TaskObject, headers: TaskObject): unknown {
+    // The identity of a call from Celery has a dash in place of its time.
+    const identity = headers[callHeader]
+    const wording = typeof identity === 'string' && identity[0] === '-' ? 'python' : 'javascript'
+    return this.arguments.parse({ args, kwargs, isChecked: headers[checkedHeader] === this.name }, wording)
+  }
+
+  /** Another try cannot fix the arguments, so `retryFor` does not apply to their errors. */
+  #parseForRun(args: readonly TaskValue[], kwargs: TaskObject, { request }: TaskContext): unknown {
+    try {
+      const parsed = this.#parse(args, kwargs, request.headers)
+      return parsed instanceof Promise ? parsed.catch(throwUnretried) : parsed
+    } catch (error) {
+      return throwUnretried(error)
+    }
+  }
+
   #runHandler(
     args: readonly TaskValue[],
     kwargs: TaskObject,
     context: TaskContext,
   ): Result | Promise<Result> {
-    if (this.#durable === null) return this.#handler(this.read(args, kwargs), context)
-    const input = new CallInput(this.#schema, this.#parameters, args, kwargs)
+    if (this.#durable === null)
+      return andThen(this.#parseForRun(args, kwargs, context), (parsed) => this.#handler(parsed, context))
     return this.#durable(
       {
-        input,
-        parse: () => this.read(args, kwargs),
+        input: this.#openInput(args, kwargs),
+        parse: () => this.#parseForRun(args, kwargs, context),
         explain: (problems) => new ArgumentsError(this.name, problems),
       },
       context,
     )
   }
+}
+
+function throwUnretried(error: unknown): never {
+  const isAboutArguments = error instanceof ArgumentsError || error instanceof TypeError
+  throw isAboutArguments
+    ? Object.defineProperty(error, retriedMark, { value: false, configurable: true })
+    : error
 }

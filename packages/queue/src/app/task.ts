@@ -1,5 +1,5 @@
-import type { z } from 'zod'
 import {
+  isTaggedValue,
   isTaskObject,
   markTakesFailure,
   taskNode,
@@ -8,33 +8,52 @@ import {
   type TaskValue,
 } from '@celeriac/celery'
 import { Signature } from '../canvas/signature.ts'
+import type { Arrived } from '../durable/durable-context.ts'
 import type { AsyncResult } from './async-result.ts'
 import {
   refuseArgumentList,
   signatureOptionsOf,
   type ApplyOptions,
+  type CallOptions,
   type InTransaction,
 } from './call-options.ts'
-import type { TaskSchema } from './parameters.ts'
-import { asArguments } from './sendable.ts'
+import { asArguments, type SendableKwargs, type Sendable } from './sendable.ts'
+import type { SentArguments } from './task-arguments.ts'
 import type { TaskDeclaration } from './task-declaration.ts'
+import type { InputOf, TaskSchema, TupleSchema } from './task-schema.ts'
+import { checkedHeader } from './unknown-keys.ts'
 
-/** What `delay` takes: the arguments in order for a tuple, one object for an object. */
-export type DelayArguments<Schema extends TaskSchema> = Schema extends z.ZodTuple
-  ? z.input<Schema>
-  : Record<never, never> extends z.input<Schema>
-    ? [kwargs?: z.input<Schema>]
-    : [kwargs: z.input<Schema>]
+type Items<Schema extends TaskSchema> = Extract<InputOf<Schema>, readonly unknown[]>
+
+/** What `delay` takes: the arguments in order for a tuple, and otherwise one value. */
+export type DelayArguments<Schema extends TaskSchema> = Schema extends TupleSchema
+  ? Items<Schema>
+  : IsOptional<InputOf<Schema>> extends true
+    ? [kwargs?: InputOf<Schema>]
+    : [kwargs: InputOf<Schema>]
+
+type IsOptional<Input> = Record<never, never> extends Input ? true : undefined extends Input ? true : false
+
+/** The compiler knows neither the order of an object's fields nor the titles of a tuple's items, so those forms take anything. */
+type Payload<Schema extends TaskSchema> = Schema extends TupleSchema
+  ? { readonly args: Readonly<Items<Schema>> } | { readonly kwargs: SendableKwargs }
+  : { readonly kwargs: InputOf<Schema> } | { readonly args: readonly Sendable[] }
+
+/** What `applyAsync` takes. The arguments are required unless `delay()` needs none. */
+export type ApplyArguments<Schema extends TaskSchema> =
+  [] extends DelayArguments<Schema>
+    ? [call?: ApplyOptions & InTransaction]
+    : [call: ApplyOptions & InTransaction & Payload<Schema>]
 
 /** What a caller gives by position. The order of an object's keys is unknown to the compiler: it takes any. */
-export type PositionalArguments<Schema extends TaskSchema> = Schema extends z.ZodTuple
-  ? Readonly<z.input<Schema>>
+export type PositionalArguments<Schema extends TaskSchema> = Schema extends TupleSchema
+  ? Readonly<Items<Schema>>
   : readonly unknown[]
 
 /** The last arguments of a task, the others of which its caller gives. */
-export type LastArguments<Schema extends TaskSchema> = Schema extends z.ZodTuple
-  ? Suffixes<Readonly<z.input<Schema>>>
-  : readonly [kwargs?: Partial<z.input<Schema>>]
+export type LastArguments<Schema extends TaskSchema> = Schema extends TupleSchema
+  ? Suffixes<Readonly<Items<Schema>>>
+  : readonly [kwargs?: Partial<InputOf<Schema>>]
 
 /** Every suffix is readonly, as the arguments that `s` infers are. Otherwise the compiler falls back to the whole union. */
 type Suffixes<All extends readonly unknown[]> =
@@ -48,9 +67,10 @@ type Suffixes<All extends readonly unknown[]> =
       : never)
 
 /** What is still to be given when the last arguments are. */
-export type Remaining<Schema extends TaskSchema, Given extends readonly unknown[]> = Schema extends z.ZodTuple
-  ? WithoutLast<Readonly<z.input<Schema>>, Given>
-  : readonly unknown[]
+export type Remaining<
+  Schema extends TaskSchema,
+  Given extends readonly unknown[],
+> = Schema extends TupleSchema ? WithoutLast<Readonly<Items<Schema>>, Given> : readonly unknown[]
 
 type WithoutLast<All extends readonly unknown[], Given extends readonly unknown[]> = [Given] extends [
   Readonly<All>,
@@ -85,25 +105,20 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
 
   /**
    * Calls the task; resolves when the broker has the call.
-   * @throws TypeError with Python's text when the arguments do not fit the parameters; ArgumentsError for invalid values; AppError as `applyAsync`
+   * @throws TypeError when the arguments do not fit the parameters; ArgumentsError for invalid values; AppError as `applyAsync`
    */
-  delay(...given: DelayArguments<Schema>): Promise<AsyncResult<Result>> {
+  delay(...given: DelayArguments<Schema>): Promise<AsyncResult<Arrived<Result>>> {
     // Options such as `tx` would be dropped without a word. An index, as `map` passes it, does no harm.
     if (!this.declaration.isPositional && isTaskObject((given as readonly unknown[])[1]))
       return Promise.reject(
         new TypeError(`${this.name}.delay takes no options; use applyAsync({ kwargs, ...options })`),
       )
-    return this.applyAsync(this.#argumentsOf(given))
+    return this.#apply(this.#argumentsOf(given))
   }
 
   /** @throws TypeError, ArgumentsError; AppError BROKER_UNROUTABLE, BROKER_REJECTED, BROKER_UNAVAILABLE, BROKER_MESSAGE_TOO_LARGE, CONFIG_INVALID */
-  async applyAsync(call: ApplyOptions & InTransaction = {}): Promise<AsyncResult<Result>> {
-    refuseArgumentList(call, 'applyAsync({ args, kwargs, ...options })')
-    const { args: givenArgs = [], kwargs: givenKwargs = {}, tx, ...options } = call
-    const { args, kwargs } = asArguments(givenArgs, givenKwargs)
-    if (this.declaration.declared.typing !== false) this.declaration.checkCall(args, kwargs)
-    const signature = Signature.ofNode<never, Result>(taskNode(this.name, { args, kwargs }))
-    return (await this.#caller.call(signature, signatureOptionsOf(options), tx)) as AsyncResult<Result>
+  applyAsync(...[call]: ApplyArguments<Schema>): Promise<AsyncResult<Arrived<Result>>> {
+    return this.#apply((call ?? {}) as ApplyOptions)
   }
 
   /** A call that is not made yet. What is given here follows what the caller gives: `add.s(4)` in a chain adds 4. */
@@ -124,8 +139,49 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
   ): Signature<Args, Result> {
     refuseArgumentList(call, 'signature({ args, kwargs, ...options })')
     const { args = [], kwargs = {}, ...options } = call
-    const node = taskNode(this.name, { ...asArguments(args, kwargs), options: signatureOptionsOf(options) })
+    const sent = this.#tryPrepare(asArguments(args, kwargs))
+    const node = taskNode(this.name, {
+      args: sent.args,
+      kwargs: sent.kwargs,
+      options: this.#optionsOf(options, sent),
+    })
     return Signature.ofNode(this.declaration.takesFailure ? markTakesFailure(node) : node)
+  }
+
+  async #apply(call: ApplyOptions & InTransaction): Promise<AsyncResult<Arrived<Result>>> {
+    refuseArgumentList(call, 'applyAsync({ args, kwargs, ...options })')
+    const { args: givenArgs = [], kwargs: givenKwargs = {}, tx, ...options } = call
+    const given = asArguments(givenArgs, givenKwargs)
+    const checked = this.declaration.checkCall(given.args, given.kwargs)
+    // Calls are sent in the order in which they are made, so only an asynchronous schema is awaited.
+    const sent = checked instanceof Promise ? await checked : checked
+    const signature = Signature.ofNode<never, Result>(
+      taskNode(this.name, { args: sent.args, kwargs: sent.kwargs }),
+    )
+    return (await this.#caller.call(signature, this.#optionsOf(options, sent), tx)) as AsyncResult<
+      Arrived<Result>
+    >
+  }
+
+  /** A signature may hold only a part of the arguments, so the schema's verdict does not count. */
+  #tryPrepare(given: SentArguments): SentArguments {
+    const { declaration } = this
+    if (declaration.declared.typing === false) return given
+    try {
+      const sent = declaration.checkCall(given.args, given.kwargs)
+      if (!(sent instanceof Promise)) return sent
+      sent.catch(() => undefined)
+    } catch {
+      // The worker checks the whole call.
+    }
+    return declaration.arguments.dropUnknownFields(given)
+  }
+
+  #optionsOf(given: CallOptions, { isChecked }: SentArguments): SignatureOptions {
+    const options = signatureOptionsOf(given)
+    return isChecked === true
+      ? { ...options, headers: { ...options.headers, [checkedHeader]: this.name } }
+      : options
   }
 
   #argumentsOf(given: readonly unknown[]): {
@@ -134,6 +190,9 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
   } {
     if (this.declaration.isPositional) return { args: withoutTrailing(given), kwargs: {} }
     const [kwargs = {}] = given as readonly [TaskObject?]
+    const hasFields = Object.prototype.toString.call(kwargs) === '[object Object]' && !isTaggedValue(kwargs)
+    if (!hasFields && this.declaration.arguments.parameters.isOneValue === true)
+      return { args: [kwargs], kwargs: {} }
     return {
       args: [],
       kwargs: Object.fromEntries(

@@ -4,7 +4,14 @@
  * Python has no `undefined`, so a `None` that the schema rejects counts as absent.
  */
 import { isTaggedValue, without, type TaskObject } from '@celeriac/celery'
-import type { z } from 'zod'
+import {
+  andThen,
+  validate,
+  type Issue,
+  type MaybePromise,
+  type Parsed,
+  type TaskSchema,
+} from './task-schema.ts'
 
 type Path = readonly PropertyKey[]
 type Container = Record<PropertyKey, unknown>
@@ -19,37 +26,35 @@ interface Leniency {
   readonly skipChecks?: boolean
 }
 
-/** Like `schema.safeParse`. Values that fit as they are cost nothing extra, and the input is not changed. */
-export function parseWireValues(
-  schema: z.ZodType,
-  input: unknown,
-  leniency?: Leniency,
-): z.ZodSafeParseResult<unknown> {
-  const parsed = parseConverted(schema, input, false, leniency)
-  if (parsed.success) return parsed
-  // If that does not help, the first error is the better one: it names the null that was sent.
-  const withoutNulls = parseConverted(schema, input, true, leniency)
-  return withoutNulls.success ? withoutNulls : parsed
-}
+/** `input` is the value that the schema has got, after the conversions. */
+type Converted = Parsed & { readonly input: unknown }
 
-function parseConverted(
-  schema: z.ZodType,
+/** Values that fit as they are cost nothing extra, and the input is not changed. */
+export function parseWireValues(
+  schema: TaskSchema,
   input: unknown,
-  dropsNulls: boolean,
   leniency?: Leniency,
-): z.ZodSafeParseResult<unknown> {
-  let value = input
-  for (let round = 0; ; round++) {
-    const parsed = schema.safeParse(value, leniency as object | undefined)
-    if (parsed.success || round === mostRounds) return parsed
-    const conversions = findConversions(parsed.error.issues, value, [], dropsNulls, leniency)
-    if (conversions.length === 0) return parsed
-    value = applyConversions(value, conversions)
-  }
+): MaybePromise<Converted> {
+  const parse = (value: unknown, dropsNulls: boolean, round = 0): MaybePromise<Converted> =>
+    andThen(validate(schema, value, leniency), ({ data, error }) => {
+      if (error === undefined) return { data, input: value }
+      const conversions =
+        round === mostRounds ? [] : findConversions(error.issues, value, [], dropsNulls, leniency)
+      if (conversions.length === 0) return { error, input: value }
+      return parse(applyConversions(value, conversions), dropsNulls, round + 1)
+    })
+  return andThen(parse(input, false), (parsed) =>
+    parsed.error === undefined
+      ? parsed
+      : // If that does not help, the first error is the better one: it names the null that was sent.
+        andThen(parse(input, true), (withoutNulls) =>
+          withoutNulls.error === undefined ? withoutNulls : parsed,
+        ),
+  )
 }
 
 function findConversions(
-  issues: readonly z.core.$ZodIssue[],
+  issues: readonly Issue[],
   root: unknown,
   base: Path,
   dropsNulls: boolean,
@@ -60,8 +65,8 @@ function findConversions(
     const value = path.reduce((parent, key) => (parent as Container | null | undefined)?.[key], root)
     if (value === null && dropsNulls) return [[path, undefined]]
     if (issue.code === 'unrecognized_keys' && leniency?.dropsUnknownKeys === true)
-      return [[path, without(value as TaskObject, ...issue.keys)]]
-    if (issue.code === 'invalid_union')
+      return [[path, without(value as TaskObject, ...(issue.keys ?? []))]]
+    if (issue.errors !== undefined)
       return (
         issue.errors
           .map((branch) => findConversions(branch, root, path, dropsNulls, leniency))
@@ -72,15 +77,13 @@ function findConversions(
   })
 }
 
-function convert(value: unknown, issue: z.core.$ZodIssue): unknown {
+function convert(value: unknown, issue: Issue): unknown {
   if (value instanceof Uint8Array && !Buffer.isBuffer(value))
     return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
-  const expected =
-    issue.code === 'invalid_type'
-      ? issue.expected
-      : issue.code === 'invalid_value'
-        ? typeof issue.values[0]
-        : null
+  const expected = issue.code === 'invalid_value' ? typeof issue.values?.[0] : issue.expected
+  // Python, and releases up to 0.6.0, write a large whole number as digits. It converts only if no digit is lost.
+  if (expected === 'number' && typeof value === 'bigint' && String(Number(value)) === String(value))
+    return Number(value)
   if (expected === 'bigint' && Number.isSafeInteger(value)) return BigInt(value as number)
   if (expected === 'string' && isTaggedValue(value)) return value.toString()
   if (expected === 'string' && value instanceof Date) return value.toJSON() ?? undefined

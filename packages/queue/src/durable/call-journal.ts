@@ -80,7 +80,10 @@ export class CallJournal {
   async open(input?: KeptInput): Promise<void> {
     const { call, returns, task } = this.#task
     // A refused call has only a placeholder task, which has no version.
-    if (task.options.durable === true) this.own = await this.#deps.versions.find(task)
+    if (task.options.durable === true) {
+      const { version, code, source } = await this.#deps.versions.find(task)
+      this.own = { version, code, source }
+    }
     const head: JournalRecord = {
       type: 'call',
       task: call.task,
@@ -101,6 +104,7 @@ export class CallJournal {
       this.#bytes = 0
       await this.append([head], 'reset')
     }
+    this.state.startedAt = Math.min(this.state.startedAt, readIdentity(call).time ?? Infinity)
     for (const {
       name,
       label,
@@ -182,7 +186,8 @@ export class CallJournal {
     const entries = await this.#followResumed(found?.entries ?? [])
     const before = new JournalState(entries)
     if (before.task !== task) {
-      logger.warn({ task, task_id: id }, 'the retried call has no journal, so it starts at its first step')
+      if (this.own !== undefined)
+        logger.warn({ task, task_id: id }, 'the retried call has no journal, so it starts at its first step')
       return []
     }
     if (before.end === 'succeeded' || (before.end === 'replaced' && callKey === undefined)) return []

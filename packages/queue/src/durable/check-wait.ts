@@ -11,6 +11,7 @@ import { Abandoned } from '../worker/delivery/patience.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import { answerKeyOf, type Answer } from './children.ts'
 import type { DurableDeps } from './durable-deps.ts'
+import { findArchived } from './event-archive.ts'
 import { eventKeyOf, readEvent } from './events.ts'
 import { never, type JournalState, type Children, type StepState } from './journal-records.ts'
 import type { StepOutcome } from './step-protocol.ts'
@@ -36,10 +37,19 @@ export async function checkWait(
 ): Promise<WaitCheck> {
   const { kind, name, children, dueAt = never } = step
   if (children !== undefined) return checkChildren(step, children, state, now, deps)
-  const event =
-    kind === 'waitFor' ? readEvent(name, await deps.insist(() => deps.journal.read(eventKeyOf(name)))) : null
+  const [event, archived] =
+    kind === 'waitFor'
+      ? await deps.insist(() =>
+          Promise.all([
+            deps.journal.read(eventKeyOf(name)).then((contents) => readEvent(name, contents)),
+            findArchived(deps.journal, name, state.startedAt),
+          ]),
+        )
+      : []
   // Only a retried wait passes over a refused value. The schema of another call may accept it.
   const correction = step.attempt > 0 ? event?.correction : undefined
+  if (archived && archived.at <= dueAt && !(archived.isRefused && (step.attempt > 0 || event)))
+    return { outcome: { text: archived.text }, at: archived.at }
   if (event && !correction && event.at <= dueAt) return { outcome: { text: event.text }, at: event.at }
   if (dueAt <= now) return { outcome: {}, at: dueAt }
   return correction ?? { watches: kind === 'waitFor' ? [eventKeyOf(name)] : [] }
@@ -93,7 +103,7 @@ async function checkChildren(
   return { outcome: { text: children.isGroup ? `[${texts}]` : texts, isPrivate }, at }
 }
 
-async function readAnswer(key: string, deps: DurableDeps): Promise<TimedAnswer | null> {
+export async function readAnswer(key: string, deps: DurableDeps): Promise<TimedAnswer | null> {
   const [entry] = (await deps.insist(() => deps.journal.read(key))).entries
   return entry === undefined ? null : { ...(decodeJson(entry.value) as Answer), at: entry.at }
 }

@@ -20,7 +20,7 @@ function hideWithin(given: TaskValue | undefined, names: readonly string[]): Rec
 }
 
 /** Options are left out, because middleware may give each attempt other headers. */
-const describeWork = (node: Node): string =>
+export const describeWork = (node: Node): string =>
   node.kind === 'task'
     ? digest(node.task, encodeJson([node.args, node.kwargs], { nonFinite: 'write' }))
     : digest(node.kind, ...innerNodes(node).map(describeWork))

@@ -34,8 +34,9 @@ import { z } from 'zod'
 import type { JournalWrite } from '@celeriac/core'
 import type { RegisteredTask } from '../worker/plain/app/registered-task.ts'
 import { derivedIds } from '../worker/plain/settling/step-runner.ts'
+import { trackParts } from './child-parts.ts'
 import { listMemberKeys } from './child-signatures.ts'
-import { digest, type JournalState, type Children, type StepState } from './journal-records.ts'
+import { digest, keptMs, type JournalState, type Children, type StepState } from './journal-records.ts'
 import type { StepOutcome } from './step-protocol.ts'
 
 /** Celery passes only an id to an errback that it does not know. */
@@ -53,18 +54,35 @@ export interface ChildOrder {
   /** Leads to the parent's queue. */
   readonly route: SignatureOptions
   readonly keepMs: number
+  /** The results of the tasks inside chains and chords that earlier attempts have finished. */
+  readonly finished: ReadonlyMap<string, StepOutcome>
 }
 
 /** Plans the same ids whenever it is repeated, and leaves out members that have succeeded. @throws AppError TASK_CANVAS_INVALID */
 export function planChildren(
   signature: SignatureDict,
-  { state: { journalId, memberIds, memberResults }, step, route, keepMs }: ChildOrder,
+  { state: { journalId, memberIds, memberResults }, step, route, keepMs, finished }: ChildOrder,
   context: PlanContext,
 ): { readonly plan: CanvasPlan; readonly children: Children } {
-  const withAnswers = (node: Node, member: number): Node => {
-    const kwargs = { answer: answerKeyOf(journalId, step, member), keep_ms: keepMs }
+  const parts: string[] = []
+  const createAnswer = (task: string, key: string, ms: number): SignatureDict =>
+    nodeToDict(
+      taskNode(task, { kwargs: { answer: key, keep_ms: ms }, options: { ...route, ignore_result: true } }),
+    )
+  const report = (key: string): SignatureDict => {
+    parts.push(key)
+    // The parent's failure can be retried for this long.
+    return createAnswer(stepSucceededName, key, keepMs + keptMs.failed)
+  }
+  const withAnswers = (untracked: Node, member: number): Node => {
     const answer = (task: string): SignatureDict =>
-      nodeToDict(taskNode(task, { kwargs, options: { ...route, ignore_result: true } }))
+      createAnswer(task, answerKeyOf(journalId, step, member), keepMs)
+    const node = trackParts(untracked, digest(journalId, keys[member] ?? ''), {
+      attempt: step.attempt,
+      route,
+      finished,
+      report,
+    })
     const collect = taskNode('celery.accumulate', { kwargs: { index: 0 }, options: route })
     const single = endsInGroup(node) ? pipe(node, collect) : node
     return linkError(link(single, answer(stepSucceededName)), answer(stepFailedName))
@@ -89,7 +107,16 @@ export function planChildren(
   })
   const others = new Set(listIds(plan.result))
   for (const id of results) others.delete(id)
-  return { plan: { ...plan, steps }, children: { results, others: [...others], isGroup, keys } }
+  return {
+    plan: { ...plan, steps },
+    children: {
+      results,
+      others: [...others],
+      isGroup,
+      keys,
+      ...(parts.length > 0 && { parts: [...parts, ...finished.keys()] }),
+    },
+  }
 }
 
 const cutChunks = (node: Node): Node =>

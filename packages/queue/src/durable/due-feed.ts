@@ -67,7 +67,7 @@ export class DueFeed {
     const headStartMs = clock.now() < until ? findHeadStartMs(clock.now() + storeAheadMs) : 0
     if (headStartMs > 0) return headStartMs
     const store = await journal.open()
-    journal.cleanUp()
+    this.#deps.cleanUp()
     const { calls, nextInMs } = await store.takeDueCalls(this.#queue, batch, leases.leaseMs)
     const isRunning = await Promise.all(calls.map(({ owner }) => this.#isAlive(owner)))
     const due = calls.filter((_, index) => isRunning[index] === false)

@@ -10,6 +10,7 @@ import { StoredCall } from '../limits/stored-call.ts'
 import { refuseEviction } from '../schedules/refuse-eviction.ts'
 import { Abandoned, retryBackoff } from '../worker/delivery/patience.ts'
 import type { TaskOutcome } from '../worker/plain/metrics.ts'
+import { isUnknownTask, willWait } from '../worker/plain/newer-worker.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { RegisteredTask } from '../worker/plain/app/registered-task.ts'
 import type { TaskEnd } from '../worker/plain/settling/settlement.ts'
@@ -22,10 +23,12 @@ import { DueFeed } from './due-feed.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { DurableRun } from './durable-run.ts'
 import { recordEnd } from './end-call.ts'
+import { sweepEvents } from './event-archive.ts'
 import { hasRunBefore, journalPrefixOf, keptMs, mergedKeyOf } from './journal-records.ts'
-import { hasWaited, measureWait, overruledWarning } from './left-calls.ts'
+import { hasWaited, measureWait } from './left-calls.ts'
 
 const warningIntervalMs = 60_000
+const sweepIntervalMs = 3_600_000
 
 /** The durable calls of one worker. It touches no server unless the application has a durable task. */
 export class DurableCalls {
@@ -38,6 +41,7 @@ export class DurableCalls {
   #stopWatchingTasks: (() => void) | undefined
   #stopWatching: (() => void) | undefined
   #isStopped = false
+  #sweptAt = Number.NEGATIVE_INFINITY
   #warnedAt = Number.NEGATIVE_INFINITY
 
   constructor(limits: AppLimits, limiter: Limiter, revocations: StoredRevocations, deps: TaskRunDeps) {
@@ -51,6 +55,7 @@ export class DurableCalls {
       insist: (work) => this.#insist(work),
       reportStore: (err) => this.#reportStore(err),
       revoke: (ids, terminate = false) => this.#revoke(ids, terminate, revocations),
+      cleanUp: () => this.#cleanUp(),
       poll: (queue) => this.#feeds.get(queue)?.request(),
       standBack: (queue, now, forMs) => this.#feeds.get(queue)?.standBack(now, forMs) ?? false,
     }
@@ -143,12 +148,10 @@ export class DurableCalls {
   /** Tells whether the call has waited as a durable one, and still waits for code in which its task is durable. */
   awaitsOtherCode(task: RegisteredTask | null, call: TaskCall, delivery: Delivery): boolean {
     if (task?.options.durable === true || !hasWaited(call)) return false
-    const { app, clock, journal, logger } = this.#deps
+    const { app, clock, journal } = this.#deps
     // An entry with `awayUntil` never runs. It only holds the place of its retry.
     if (!journal.isAvailable || StoredCall.of(delivery)?.note.awayUntil !== undefined) return false
-    if (measureWait(call, app, clock.now(), true).leftMs > 0) return true
-    logger.warn({ task: call.task, task_id: call.id }, overruledWarning)
-    return false
+    return measureWait(call, app, clock.now(), true).leftMs > 0
   }
 
   /** Gives the end of a call that `awaitsOtherCode`. */
@@ -167,7 +170,11 @@ export class DurableCalls {
     if (end.kind === 'failed' && task.mergedWith && task.task.options.durable === true)
       await this.#noteMerged(task.id, task.mergedWith)
     const isRetriable = end.kind === 'refused' || (end.kind === 'failed' && hasRunBefore(task.call, false))
-    if (!isRetriable || deps.tasks.find(task.name)?.options.durable !== true) return settle()
+    // The retry of a task that is unknown here may be durable, and must pass its steps on like any other.
+    const isUnknownRetry =
+      isUnknownTask(end) && retryOfHeader in task.call.headers && deps.journal.isAvailable
+    const isDurable = isUnknownRetry || deps.tasks.find(task.name)?.options.durable === true
+    if (!isRetriable || !isDurable || (await willWait(task, end, deps))) return settle()
     const journal = new CallJournal(task, deps)
     const report = (err: unknown): void => {
       if (!(err instanceof Abandoned))
@@ -209,6 +216,15 @@ export class DurableCalls {
     await this.#insist(() => this.#deps.journal.write({ ...write, action: 'put' })).catch((err: unknown) =>
       this.#reportStore(err),
     )
+  }
+
+  #cleanUp(): void {
+    const { clock, journal, logger } = this.#deps
+    journal.cleanUp()
+    if (clock.now() - this.#sweptAt < sweepIntervalMs) return
+    this.#sweptAt = clock.now()
+    // The next sweep makes up for a failure.
+    sweepEvents(journal).catch((err: unknown) => logger.debug({ err }, 'old events were not deleted'))
   }
 
   #poll(): void {

@@ -1,5 +1,5 @@
-import type { z } from 'zod'
 import type { TaggedValue } from '@celeriac/celery'
+import type { TaskSchema } from '../app/task-schema.ts'
 import type { Signature } from '../canvas/signature.ts'
 import type { ErrorFilter } from '../worker/plain/app/registered-task.ts'
 import type { SignatureLike, TaskContext } from '../worker/plain/app/task-context.ts'
@@ -11,8 +11,8 @@ export interface StepInfo {
 
 /** The retries of one step. The call holds no slot between the tries. Times are seconds. */
 export interface StepOptions {
-  /** The step rejects only after this many retries. The task's `retryFor` then no longer retries its error. */
-  readonly retries: number
+  /** The step rejects only after this many retries. The task's `retryFor` then no longer retries its error. @default 3 with `retryFor` or `retryBackoff` */
+  readonly retries?: number
   /** @default the task's, or else every error */
   readonly retryFor?: ErrorFilter
   /** The delay of the first retry, which doubles with each further one. @default the task's, or else 1 */
@@ -48,6 +48,15 @@ export type Stored<Value> = Carried<Value, 'journal'>
 
 /** A child's result comes in a message, which does not say that a number was a bigint or that bytes were a Buffer. */
 type Received<Value> = Carried<Value, 'message'>
+
+/** A task's result as its caller gets it. A type that arrives as it is keeps its name, and `undefined` arrives as null. */
+export type Arrived<Value> = unknown extends Value
+  ? Value
+  : Value extends undefined
+    ? null
+    : [Received<Value>] extends [Value]
+      ? Value
+      : Received<Value>
 
 type InMessage<Value> = Value extends bigint
   ? number | bigint
@@ -96,7 +105,7 @@ export interface EventOptions<Value> {
   /** Seconds. @default no limit */
   readonly timeout?: number
   /** Checks the event's value and gives it a type. */
-  readonly schema?: z.ZodType<Value>
+  readonly schema?: TaskSchema<Value>
 }
 
 /** The context of a task with `durable: true`. Its handler runs again from the top after every wait. Times are seconds. */

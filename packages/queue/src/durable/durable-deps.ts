@@ -14,6 +14,8 @@ export interface DurableDeps extends TaskRunDeps {
   reportStore(err: unknown): void
   /** @throws Abandoned */
   revoke(taskIds: readonly string[], terminate?: boolean): Promise<void>
+  /** Deletes expired journals and needless events in the background, unless that was done lately. */
+  cleanUp(): void
   /** A call of this queue may be due. */
   poll(queue: string): void
   /** Gives other workers a head start on this queue's due calls. Returns true if they had one already. */

@@ -13,21 +13,25 @@ import { Lease } from '../limits/lease.ts'
 import { StoredCall } from '../limits/stored-call.ts'
 import { Abandoned } from '../worker/delivery/patience.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
-import { isArgumentsFailure } from '../worker/plain/newer-worker.ts'
+import { isArgumentsFailure, willWait } from '../worker/plain/newer-worker.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { Job, JobEnd, JobHost, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { CallJournal, TakenOver } from './call-journal.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { findKeepMs, recordEnd } from './end-call.ts'
-import { dayMs, type JournalRecord } from './journal-records.ts'
-import { findNextOffer, hasWaited, leftHeader, measureWait, overruledWarning } from './left-calls.ts'
+import { dayMs, keptMs, type JournalRecord } from './journal-records.ts'
+import { findNextOffer, hasWaited, leftHeader, measureWait } from './left-calls.ts'
+import { findLostStep, lostStepError } from './lost-steps.ts'
 import { OpenWaits } from './open-waits.ts'
 import { GuardedJob } from '../worker/pool/guarded-job.ts'
-import { createParkedEntry, keepStored, leadsGroup } from './parked-entry.ts'
+import { keepStored, leadsGroup } from './kept-place.ts'
+import { createParkedEntry } from './parked-entry.ts'
 import {
   StepError,
   type EndedStep,
   type KeptInput,
+  type KnownStep,
+  type StepGap,
   type StepReply,
   type StepRequest,
 } from './step-protocol.ts'
@@ -51,7 +55,7 @@ export class DurableRun {
   #failed: readonly string[] = []
   #caught: readonly string[] = []
   #hasHandlerEnded = false
-  #isOverruled = false
+  #isStopped = false
   #asking: Promise<unknown> = Promise.resolve()
   #hasEnded = false
   #keepMs: number | null = null
@@ -71,7 +75,7 @@ export class DurableRun {
       updateState: (state, meta) => job.host.updateState(state, meta),
       apply: (signature, options) => job.host.apply(signature, options),
       addToChord: (signature) => job.host.addToChord(signature),
-      askJournal: (request) => (this.#asking = this.#answer(request, host)),
+      askJournal: (request) => (this.#asking = this.#answer(request)),
     }
     const limit = { kind: 'claim', key: runLeaseOf(holder), max: 1 } as const
     const lease = new Lease(limit, { holder, askedAt: clock.now() }, leases, ignoresLoss)
@@ -97,11 +101,10 @@ export class DurableRun {
     await this.#journal.write({ action: 'release', keepMs: this.#keepMs }).catch(() => undefined)
   }
 
-  async #answer(request: StepRequest, host: JobHost): Promise<StepReply> {
+  async #answer(request: StepRequest): Promise<StepReply> {
     try {
       if (this.#hasEnded || (this.#state !== 'new' && this.#state !== 'open')) return { kind: 'leave' }
-      const answer =
-        request.kind === 'open' ? await this.#open(request.offer) : await this.#perform(request, host)
+      const answer = request.kind === 'open' ? await this.#open(request.offer) : await this.#perform(request)
       if (this.#state === 'open')
         return { kind: 'steps', journalId: this.#journal.state.journalId, ...answer }
     } catch (error) {
@@ -123,16 +126,26 @@ export class DurableRun {
     if (this.#state === 'new') await journal.open(offer)
     this.#state = 'open'
     const { state, own } = journal
-    const isHandover = own?.code !== state.code
-    if (isHandover && (own?.version ?? 0) < (state.version ?? 0)) await this.#onMismatch()
+    const isHandover = own?.source !== state.source
+    const isOlder =
+      (state.source !== undefined || own?.code !== state.code) && (own?.version ?? 0) < (state.version ?? 0)
+    if (isHandover && isOlder && this.#mayWait) this.#state = 'left'
     else if (isHandover) await journal.append([journal.note({ ...own })])
+    const foreign = [...state.recordedBy]
+      .filter(([, { source }]) => source !== own?.source)
+      .map(([name]) => name)
+    const isDone = ({ outcome }: Partial<KnownStep> = {}): boolean =>
+      outcome !== undefined && !outcome.failure
     const hasTakenOffer = offer !== undefined && state.journalId === journal.run
     const start = {
       input: hasTakenOffer ? undefined : state.input,
       hasTakenOffer,
       wasAccepted: state.input === undefined && call.retries === 0 && hasWaited(call),
       expected: [...state.expected],
+      optional: foreign.filter((name) => !state.expected.has(name) && isDone(state.steps.get(name))),
+      renamed: state.renamed,
       isLoose: state.isLoose,
+      isChanged: foreign.length > 0,
       hasOneVersion: state.hasOneVersion,
       isHandover,
     }
@@ -146,28 +159,41 @@ export class DurableRun {
     return { steps, start }
   }
 
-  /** Leaves the call, unless its wait is over. The journal records that, so that the call does not wait again. */
-  async #onMismatch(): Promise<void> {
-    const [journal, { call, name, id }, { app, clock, logger }] = [this.#journal, this.#task, this.#deps]
-    if (this.#isOverruled) return
-    if (measureWait(call, app, clock.now()).leftMs > 0) return void (this.#state = 'left')
-    this.#isOverruled = true
-    logger.warn({ task: name, task_id: id }, overruledWarning)
-    await journal.append([journal.note({ ...journal.own, isOverruled: true })])
+  get #mayWait(): boolean {
+    return measureWait(this.#task.call, this.#deps.app, this.#deps.clock.now()).leftMs > 0
   }
 
-  async #perform(request: Exclude<StepRequest, { kind: 'open' }>, host: JobHost): Promise<Answer> {
+  /**
+   * Leaves a call that does not fit this code. When its wait is over, the call stops if a recorded step is gone, and
+   * otherwise goes on. @throws StepError
+   */
+  async #judge(gap: StepGap, isMismatch: boolean, finished: readonly EndedStep[]): Promise<void> {
+    const [journal, { call, task }] = [this.#journal, this.#task]
+    const lost = findLostStep(gap, journal.state, call, await this.#deps.versions.find(task))
+    if (lost === undefined && !isMismatch) return
+    const mayWait = this.#mayWait
+    if (lost === undefined && !mayWait)
+      return journal.append([journal.note({ optional: gap.skipped, passed: gap.skipped })])
+    // This code cannot finish the call, so it withdraws its version. Otherwise older workers would leave the call too.
+    const withdrawn = journal.state.hasOneVersion ? [] : [journal.note({ version: 0 })]
+    const records = [...this.#recordOutcomes(finished), ...withdrawn]
+    if (records.length > 0) await journal.append(records)
+    if (lost === undefined || mayWait) return void (this.#state = 'left')
+    this.#isStopped = true
+    throw lostStepError(journal.identify(lost, 'step').label)
+  }
+
+  async #perform(request: Exclude<StepRequest, { kind: 'open' }>): Promise<Answer> {
     const journal = this.#journal
     const notes = request.notes === undefined ? [] : [journal.note(request.notes)]
     this.#caught = request.caught ?? []
-    if (request.isMismatch === true) await this.#onMismatch()
-    if (this.#state === 'left') {
-      // This code cannot finish the call, so it withdraws its version. Otherwise older workers would leave the call too.
-      const withdrawn = journal.state.hasOneVersion ? [] : [journal.note({ version: 0 })]
-      const records = [...this.#recordOutcomes(request.kind === 'sync' ? request.finished : []), ...withdrawn]
-      if (records.length > 0) await journal.append(records)
-      return { steps: [] }
-    }
+    if (request.gap !== undefined)
+      await this.#judge(
+        request.gap,
+        request.isMismatch === true,
+        request.kind === 'sync' ? request.finished : [],
+      )
+    if (this.#state === 'left') return { steps: [] }
     if (request.kind !== 'sync' && notes.length > 0) await journal.append(notes)
     if (request.kind === 'suspend') {
       this.#state = 'suspended'
@@ -176,8 +202,6 @@ export class DurableRun {
     if (request.kind === 'end') {
       this.#hasHandlerEnded = true
       this.#failed = request.failed
-      const steps = request.unread.slice(0, 20).map((name) => journal.state.steps.get(name)?.label)
-      if (steps.length > 0) host.logger.warn({ steps }, 'the handler no longer uses some recorded steps')
       return { steps: [] }
     }
     const finished = [...notes, ...this.#recordOutcomes(request.finished)]
@@ -217,13 +241,17 @@ export class DurableRun {
     if (this.#state === 'taken_over') return this.#standBy()
     if (this.#state === 'suspended' && !isTerminated) return this.#park()
     try {
+      if (!this.#hasHandlerEnded && (await willWait(this.#task, end, this.#deps))) {
+        this.#task.isRefused = true
+        return end
+      }
       // Middleware or the schema has ended the call. The journal is opened all the same, so that a retry finds its steps.
       if (this.#state === 'new') await this.#open().catch(() => undefined)
       if (this.#state === 'left' && !isTerminated) return await this.#leave()
       this.#task.isRefused = !this.#hasHandlerEnded && isArgumentsFailure(end)
       if (this.#journal.state.journalId === '') return end
       await recordEnd(this.#journal, this.#task, end, this.#failed, this.#deps)
-      this.#keepMs = findKeepMs(this.#journal, end, this.#deps.clock.now())
+      this.#keepMs = this.#isStopped ? keptMs.stopped : findKeepMs(this.#journal, end, this.#deps.clock.now())
       return end
     } catch (error) {
       if (error instanceof TakenOver) return this.#standBy()
@@ -238,7 +266,7 @@ export class DurableRun {
     if (task.call.headers[leftHeader] !== wait.header)
       deps.logger.warn(
         { task: task.name, task_id: task.id, wait_s: Math.round(wait.leftMs / 1_000) },
-        'other code has run this durable call; it waits for a newer worker',
+        'this code does not fit a durable call, which waits for a newer worker; if you have renamed or removed a step, declare it in formerSteps',
       )
     task.left = wait.header
     const { now } = await deps.insist(() => deps.journal.read('clock'))

@@ -9,6 +9,7 @@ import { keptMs, type CallEnd, type JournalRecord } from './journal-records.ts'
 function classifyEnd(end: TaskEnd, task: PlainTask): CallEnd | null {
   if (end.kind === 'returned' || end.kind === 'ignored') return 'succeeded'
   if (end.kind === 'replaced') return 'replaced'
+  if (end.kind === 'refused' && end.reason === 'unknown') return 'failed'
   if (end.kind === 'refused' || (end.kind === 'killed' && end.reason === 'terminated')) return 'revoked'
   return finalFailure(end, task, null) === null ? null : 'failed'
 }

@@ -3,6 +3,7 @@ import { decodeJson, encodeJson } from '@celeriac/celery'
 import { AppError, isAppError, type JournalContents, type JournalEntry } from '@celeriac/core'
 import type { Sendable } from '../app/sendable.ts'
 import type { AppJournal } from '../journal/app-journal.ts'
+import { archiveEvent, refuseArchived } from './event-archive.ts'
 import { digest, keptMs } from './journal-records.ts'
 import { journalLimits } from './step-protocol.ts'
 
@@ -38,6 +39,7 @@ export function readEvent(name: string, { entries }: JournalContents): StoredEve
 
 /** Lets the next `emit` replace this value. @internal */
 export async function refuseEvent(journal: AppJournal, name: string, text: string): Promise<void> {
+  await refuseArchived(journal, name, text)
   const key = eventKeyOf(name)
   const contents = await journal.read(key)
   const event = readEvent(name, contents)
@@ -81,16 +83,19 @@ export async function emitEvent(journal: AppJournal, name: string, value: Sendab
       "an event's value is larger than 1 MiB; store it and pass a reference",
     )
   const [key, stored] = [eventKeyOf(name), encodeJson({ text })]
-  if (await put(journal, key, 'outcome', stored)) return true
+  const at = await put(journal, key, 'outcome', stored)
+  if (at !== null) return archiveEvent(journal, name, { text, at }).then(() => true)
   const refusal = (await journal.read(key)).entries.findLast(isRefusal)
-  if (refusal === undefined) return false
-  const isNew = await put(journal, key, `after:${refusal.name}`, stored)
-  // A repeat announces the value too, in case the first caller died here.
-  await put(journal, correctionKeyOf(name, refusal), 'corrected', '')
+  const isNew = refusal !== undefined && (await put(journal, key, `after:${refusal.name}`, stored)) !== null
+  // A repeat archives and announces the value too, in case the first caller died here.
+  const event = readEvent(name, await journal.read(key))
+  if (event !== null) await archiveEvent(journal, name, event)
+  if (refusal !== undefined) await put(journal, correctionKeyOf(name, refusal), 'corrected', '')
   return isNew
 }
 
-async function put(journal: AppJournal, key: string, name: string, value: string): Promise<boolean> {
+/** Resolves with the time of the entry, or with null if it was there already. */
+async function put(journal: AppJournal, key: string, name: string, value: string): Promise<number | null> {
   const entries = [{ name, value }]
   const answer = await journal.write({ key, action: 'put', entries, keepMs: keptMs.event, needsRoom: true })
   if (!answer.isAccepted)
@@ -98,5 +103,5 @@ async function put(journal: AppJournal, key: string, name: string, value: string
       'STORE_UNAVAILABLE',
       'the event was not stored, because Redis is full; raise maxmemory',
     )
-  return answer.added > 0
+  return answer.added > 0 ? answer.now : null
 }

@@ -10,6 +10,10 @@ export class ExpectedSteps {
   isAnswering = true
   /** The positions of the expected steps that the handler has not asked for, lowest first. */
   readonly #missing = new Map<string, number>()
+  /** The steps that other code has recorded, and that a retry may skip. */
+  readonly #optional = new Set<string>()
+  /** The step that was recorded last, until the handler gets its outcome. */
+  last: string | undefined
   readonly #asked: string[] = []
   /** The number of steps that had been asked for when each failure reached the handler. */
   readonly #failedAt = new Map<string, number>()
@@ -18,10 +22,18 @@ export class ExpectedSteps {
   #looseness: 'none' | 'new' | 'noted' = 'none'
   #hasOneVersion = false
   #isHandover = false
+  #isChanged = false
+  #isChecked = false
   #hasEndedInAnswer = false
 
-  begin({ expected, isLoose, hasOneVersion, isHandover }: RunStart): void {
+  /** `isFormer` names the steps that the code declares as renamed or removed. */
+  begin(start: RunStart, isFormer: (name: string) => boolean): void {
+    const { isLoose, hasOneVersion, isHandover } = start
+    const expected = start.expected.filter((name) => !isFormer(name))
     for (const [position, name] of expected.entries()) this.#missing.set(name, position)
+    for (const name of start.optional) if (!isFormer(name)) this.#optional.add(name)
+    this.last = expected.at(-1)
+    this.#isChanged = start.isChanged
     this.#looseness = isLoose ? 'noted' : 'none'
     this.#hasOneVersion = hasOneVersion
     this.#isHandover = isHandover
@@ -29,6 +41,30 @@ export class ExpectedSteps {
 
   clear(): void {
     this.#missing.clear()
+    this.#optional.clear()
+  }
+
+  get missing(): readonly string[] {
+    return [...this.#missing.keys()]
+  }
+
+  /** Tells whether a step without a record could be a recorded one under a new name. */
+  get isInDoubt(): boolean {
+    if (this.#isChecked) return false
+    return (
+      this.#optional.size > 0 || (this.#missing.size > 0 && (this.#isChanged || this.#looseness === 'none'))
+    )
+  }
+
+  /** Ends the doubt, and gives the optional steps that the handler has not asked for. */
+  noteChecked(): readonly string[] {
+    this.#isChecked = true
+    return [...this.#optional]
+  }
+
+  /** The call goes on without these steps. */
+  dismiss(names: readonly string[]): void {
+    for (const name of names) this.#missing.delete(name)
   }
 
   noteAsked(name: string): void {
@@ -37,6 +73,7 @@ export class ExpectedSteps {
     this.#asked.push(name)
     this.#furthest = Math.max(this.#furthest, this.#missing.get(name) ?? -1)
     this.#missing.delete(name)
+    this.#optional.delete(name)
   }
 
   noteFailed(name: string): void {

@@ -11,30 +11,34 @@ import {
   type SignatureDict,
 } from '@celeriac/celery'
 import { z } from 'zod'
-import { backoffOf, failureOf } from '../worker/plain/handler-outcome.ts'
+import { isSchema } from '../app/task-schema.ts'
+import { backoffOf, defaultMaxRetries, failureOf } from '../worker/plain/handler-outcome.ts'
 import { toErrorTest, type TaskOptions } from '../worker/plain/app/registered-task.ts'
 import { dictOf, type TaskContext } from '../worker/plain/app/task-context.ts'
 import { hostOf } from '../worker/pool/job-context.ts'
 import type { DurableContext, StepInfo, StepOptions } from './durable-context.ts'
 import { readErrorFields, rebuildError } from './error-fields.ts'
 import { hasRunBefore } from './journal-records.ts'
-import type { CallInput, RestoredInput } from './kept-input.ts'
+import type { InputKeeper, RestoredInput } from './kept-input.ts'
+import { LookAhead } from './look-ahead.ts'
 import { Replay } from './replay.ts'
 import {
   journalLimits,
   retriedMark,
   StepError,
   Suspended,
+  type KeptInput,
   type StepKind,
   type StepOutcome,
   type WaitRequest,
 } from './step-protocol.ts'
-import { applyChanges, findCasts } from './value-changes.ts'
+import { decodeEvent, decodeValue } from './step-values.ts'
+import { findCasts } from './value-changes.ts'
 
 export interface InputReader {
-  readonly input: CallInput
+  readonly input: InputKeeper
   /** Parses the arguments as those of a new call. @throws TypeError, ArgumentsError */
-  readonly parse: () => object
+  readonly parse: () => unknown
   readonly explain: (problems: RestoredInput['problems']) => Error
 }
 
@@ -49,7 +53,7 @@ const defaultCallTimeoutS = 86_400
 const timeout = z.number().nonnegative().optional()
 const callable = z.custom((given) => typeof given === 'function', 'expected a function')
 const stepOptions = z.strictObject({
-  retries: z.int().min(0).max(1_000),
+  retries: z.int().min(0).max(1_000).optional(),
   retryFor: z.union([z.array(callable), callable]).optional(),
   retryBackoff: timeout,
   retryBackoffMax: timeout,
@@ -58,7 +62,7 @@ const stepOptions = z.strictObject({
 const schemas = {
   step: z.object({ work: callable, options: stepOptions.optional() }),
   sleep: z.object({ seconds: z.number() }),
-  waitFor: z.strictObject({ timeout, schema: z.instanceof(z.ZodType).optional() }),
+  waitFor: z.strictObject({ timeout, schema: z.custom(isSchema, 'expected a Standard Schema').optional() }),
   call: z.strictObject({ timeout }),
 }
 
@@ -80,9 +84,6 @@ class StepPromise<Value> extends Promise<Value> {
   }
 }
 
-const decodeValue = ({ text, casts }: StepOutcome): unknown =>
-  text === undefined ? undefined : applyChanges(decodeJson(text), casts)
-
 const onRetriesRead = Symbol('on retries read')
 /** All requests share this getter, because defining a new getter for each run is slow. */
 const retriesProperty: PropertyDescriptor = {
@@ -100,6 +101,7 @@ export class HandlerSteps {
   readonly #sources = new Map<unknown, string>()
   /** The errors of this run's steps as they were thrown, for middleware and tests. */
   readonly #originals = new Map<string | undefined, unknown>()
+  #kept: KeptInput | undefined
 
   constructor(task: DurableTask, context: TaskContext) {
     const ask = hostOf(context)?.askJournal
@@ -107,7 +109,7 @@ export class HandlerSteps {
       throw new StepError(`${task.name} is durable, so it needs a call of its own; use delay() or a group`)
     this.#task = task
     this.#context = context
-    this.#replay = new Replay(ask)
+    this.#replay = new Replay(ask, task.options.formerSteps)
   }
 
   /** @throws Suspended, StepError, and whatever the handler throws */
@@ -121,7 +123,15 @@ export class HandlerSteps {
       (value) => this.#isOpen() && replay.end({ value }),
       (error: unknown) => this.#isOpen() && replay.end({ error }),
     )
-    const ending = await replay.drive((error) => this.#blame(error, new Set()))
+    const ending = await replay.drive(
+      (error) => this.#blame(error, new Set()),
+      // It gets a copy of the arguments, because the handler may change them.
+      (order) =>
+        new LookAhead(order).run(
+          async (context) => handler((await reader.input.restore(this.#kept)).value as never, context),
+          this.#context,
+        ),
+    )
     if ('value' in ending) return ending.value
     // Throw the recorded error if it must not be retried. The original cannot carry that mark, because other calls may share it.
     if (ending.error instanceof Error && Reflect.get(ending.error, retriedMark) === false) throw ending.error
@@ -129,23 +139,25 @@ export class HandlerSteps {
   }
 
   /** Gives the input. A new call's input goes into the write that opens its journal, so it costs no round trip. */
-  async #open({ input, parse, explain }: InputReader): Promise<object> {
+  async #open({ input, parse, explain }: InputReader): Promise<unknown> {
     const [{ request }, replay] = [this.#context, this.#replay]
-    const fresh = hasRunBefore(request, request.redelivered) ? undefined : parse()
-    const start = await replay.open(fresh && input.keep(fresh))
-    if (start.hasTakenOffer && fresh !== undefined) return fresh
+    const isNew = !hasRunBefore(request, request.redelivered)
+    const fresh = isNew ? await parse() : undefined
+    const start = await replay.open(isNew ? input.keep(fresh) : undefined)
+    if (start.hasTakenOffer) return fresh
     const kept = start.input?.digest === input.digest ? start.input : undefined
+    this.#kept = kept
     // Other arguments may lead to other steps.
     if (start.input !== kept) replay.expected.clear()
-    const parseUnkept = (): RestoredInput => {
+    const parseUnkept = async (): Promise<RestoredInput> => {
       try {
-        return { value: fresh ?? parse(), problems: [], isChanged: true }
+        return { value: isNew ? fresh : await parse(), problems: [], isChanged: true }
       } catch (error) {
         if (start.wasAccepted) return input.restore()
         throw error
       }
     }
-    const { value, problems, isChanged } = kept ? input.restore(kept) : parseUnkept()
+    const { value, problems, isChanged } = await (kept ? input.restore(kept) : parseUnkept())
     if (problems.length > 0) {
       await replay.report({ isMismatch: true })
       throw explain(problems)
@@ -167,22 +179,22 @@ export class HandlerSteps {
       updateState: (...given) => replay.during(context.updateState(...given)),
       apply: (...given) => replay.during(context.apply(...given)),
       addToChord: (signature) => replay.during(context.addToChord(signature)),
-      step: (name: string, work: (step: StepInfo) => unknown, options?: StepOptions) =>
-        this.#add<never>(name, 'step', { work, options }, () =>
+      step: (own: string, work: (step: StepInfo) => unknown, options?: StepOptions) =>
+        this.#add<never>(own, 'step', { work, options }, (name) =>
           replay.runStep(name, (tries) => this.#work(name, work, options, tries)),
         ),
-      sleep: (name, seconds) =>
-        this.#add(name, 'sleep', { seconds }, () => replay.beginWait({ name, kind: 'sleep', seconds })),
-      waitFor: (name, options = {}) =>
+      sleep: (own, seconds) =>
+        this.#add(own, 'sleep', { seconds }, (name) => replay.beginWait({ name, kind: 'sleep', seconds })),
+      waitFor: (own, options = {}) =>
         this.#add(
-          name,
+          own,
           'waitFor',
           options,
-          () => replay.beginWait({ name, kind: 'waitFor', seconds: options.timeout ?? null }),
-          ({ text }) => (text === undefined ? null : parseEvent(name, text, options.schema)),
+          (name) => replay.beginWait({ name, kind: 'waitFor', seconds: options.timeout ?? null }),
+          (outcome) => decodeEvent(own, outcome, options.schema),
         ),
-      call: (name, given, options = {}) =>
-        this.#add(name, 'call', options, () => {
+      call: (own, given, options = {}) =>
+        this.#add(own, 'call', options, (name) => {
           if (replay.isSent(name)) return replay.beginWait({ name, kind: 'call', seconds: null })
           const begin = async (): Promise<void> => {
             const signature = await this.#task.prepare(readSignature(name, () => dictOf(given)))
@@ -198,13 +210,15 @@ export class HandlerSteps {
     }
   }
 
+  /** `begin` gets the step's name in the journal, which is a former one if the step was renamed since. */
   #add<Value>(
-    name: string,
+    own: string,
     kind: StepKind,
     given: unknown,
-    begin: () => void,
+    begin: (name: string) => void,
     decode = decodeValue,
   ): Promise<Value> {
+    let name = own
     const promise = new StepPromise<Value>((resolve, reject) => {
       const deliver = (outcome: StepOutcome): void => {
         const { failure, fields, isRetried, isSpent } = outcome
@@ -221,7 +235,8 @@ export class HandlerSteps {
       }
       try {
         this.#check(name, kind, given)
-        if (this.#isOpen() && this.#replay.add(name, kind, deliver)) begin()
+        name = this.#replay.resolve(own)
+        if (this.#isOpen()) this.#replay.add(name, kind, deliver, () => begin(name))
       } catch (error) {
         this.#replay.end({ error })
       }
@@ -258,7 +273,8 @@ export class HandlerSteps {
     options: StepOptions | undefined,
     tries: number,
   ): Promise<StepOutcome | WaitRequest> {
-    const key = hash('sha256', `${this.#replay.journalId}/${name}`).slice(0, 32)
+    const { journalId, names } = this.#replay
+    const key = hash('sha256', `${journalId}/${names.findOriginal(name)}`).slice(0, 32)
     let value: unknown
     try {
       value = await insideStep.run(this, work, { key })
@@ -287,8 +303,10 @@ export class HandlerSteps {
   ): StepOutcome | WaitRequest {
     const [failure, task] = [failureOf(error), this.#task.options]
     const retryFor = options?.retryFor === undefined ? task.retryFor : toErrorTest(options.retryFor)
-    const isOwn = options !== undefined && (retryFor === undefined || retryFor(error) === true)
-    if (isOwn && tries < options.retries) {
+    const hasRetries =
+      options !== undefined && (options.retries ?? options.retryFor ?? options.retryBackoff) !== undefined
+    const isOwn = hasRetries && (retryFor === undefined || retryFor(error) === true)
+    if (isOwn && tries < (options.retries ?? defaultMaxRetries)) {
       const { retryBackoff = task.retryBackoff || 1, retryBackoffMax, retryJitter } = options
       const backoff = { ...task, retryBackoff, ...defined({ retryBackoffMax, retryJitter }) }
       return { name, kind: 'step', seconds: backoffOf(backoff, tries).countdown ?? 0, failure }
@@ -315,14 +333,4 @@ function readSignature(name: string, read: () => SignatureDict): SignatureDict {
   } catch (error) {
     throw new StepError(`the step "${name}" needs a signature that can be sent: ${wordsOf(error)}`)
   }
-}
-
-function parseEvent(name: string, text: string, schema: z.ZodType = z.unknown()): unknown {
-  const { data, error } = schema.safeParse(decodeJson(text))
-  if (error === undefined) return data
-  const problems = error.issues.slice(0, 3).map(({ path, message }) => [...path, message].join(': '))
-  throw new TypeError(
-    `the event "${name}" does not fit its schema: ${problems.join(', ')}; emit a corrected value, and retry the call`,
-    { cause: error },
-  )
 }

@@ -17,7 +17,13 @@ export const dayMs = 86_400_000
 export const never = Date.UTC(9999, 0)
 
 /** A journal in which no call waits is kept this long. A purge at the broker leaves an open one behind. */
-export const keptMs = { open: 30 * dayMs, failed: 14 * dayMs, succeeded: dayMs, event: 7 * dayMs }
+export const keptMs = {
+  open: 30 * dayMs,
+  failed: 14 * dayMs,
+  stopped: 400 * dayMs,
+  succeeded: dayMs,
+  event: 7 * dayMs,
+}
 
 export interface Children {
   /** The task whose result each member of the group has, or the only task. */
@@ -27,6 +33,8 @@ export interface Children {
   readonly isGroup: boolean
   /** Each member has the same key in all attempts of the step. */
   readonly keys?: readonly string[]
+  /** The journals in which the tasks of chains and chords report their own results. */
+  readonly parts?: readonly string[]
 }
 
 export interface StepState {
@@ -53,9 +61,12 @@ export type CallEnd = 'succeeded' | 'failed' | 'revoked' | 'replaced'
 export interface JournalNotes extends RunNotes {
   /** The version of the code that runs the call from here on. Any version may follow 0. */
   readonly version?: number
-  /** The fingerprint of that code. */
+  /** The fingerprints of that code. Releases up to 0.6.0 write no `source`. */
   readonly code?: string
-  /** The wait for other code is over, so no step up to here is expected any more. */
+  readonly source?: string
+  /** The call has gone on without these steps, so no later run looks for them. */
+  readonly passed?: readonly string[]
+  /** Only 0.6.0 writes this: no step up to here is expected any more. */
   readonly isOverruled?: boolean
 }
 
@@ -103,15 +114,24 @@ export class JournalState {
   task = ''
   /** A retry from the failure list keeps it, so that its steps keep their keys. */
   journalId = ''
+  /** When the call was made, or else when it first ran. A retry from the failure list keeps it. */
+  startedAt = Infinity
   end: CallEnd | null = null
   input: KeptInput | undefined
   /** It is null while only workers of 0.5.0 have run the call. */
   version: number | null = null
   code: string | undefined
+  source: string | undefined
   hasOneVersion = true
   isLoose = false
   /** The steps that the same code is sure to ask for again, in the order of their latest records. */
   readonly expected = new Set<string>()
+  /** The code that has recorded each step. Steps for earlier arguments are left out. */
+  readonly recordedBy = new Map<
+    string,
+    { readonly version: number | null; readonly source: string | undefined }
+  >()
+  readonly renamed: (readonly [string, string])[] = []
   /** The latest attempt of each step. Those with an outcome are in the order of their outcomes. */
   readonly steps = new Map<string, StepState & { readonly at: number }>()
   /** The id under which each member was last sent, by its key. */
@@ -124,6 +144,7 @@ export class JournalState {
   }
 
   add(record: JournalRecord, at: number): void {
+    this.startedAt = Math.min(this.startedAt, at)
     if (record.type === 'call') [this.task, this.journalId] = [record.task, record.seed]
     else if (record.type === 'end') this.end ??= record.state
     if (record.type === 'call' || 'note' in record) this.#addNotes(record)
@@ -139,17 +160,31 @@ export class JournalState {
       this.steps.set(record.name, { ...(adds && known), ...record, at })
       if (record.type === 'ended') this.expected.delete(record.name)
       if (record.type !== 'blamed' && this.version !== null) this.expected.add(record.name)
+      this.#noteAuthor(record.name)
     }
   }
 
-  #addNotes({ input, version, code, isOverruled, isLoose, running = [], optional = [] }: JournalNotes): void {
+  #noteAuthor(name: string): void {
+    this.recordedBy.set(name, { version: this.version, source: this.source })
+  }
+
+  #addNotes(notes: JournalNotes): void {
+    const { input, version, code, isOverruled, isLoose, running = [], optional = [], renamed = [] } = notes
     const hasNewArguments = input !== undefined && input.digest !== (this.input ?? input).digest
-    if (isOverruled === true || hasNewArguments) this.expected.clear()
+    if (isOverruled === true || hasNewArguments) {
+      this.expected.clear()
+      this.recordedBy.clear()
+    }
     if (version !== undefined && version !== this.version && this.steps.size > 0) this.hasOneVersion = false
-    if (version !== undefined) [this.version, this.code] = [version, code]
+    if (version !== undefined) [this.version, this.code, this.source] = [version, code, notes.source]
     this.input = input ?? this.input
     this.isLoose ||= isLoose === true
-    for (const name of running) this.expected.add(name)
+    this.renamed.push(...renamed)
+    for (const name of running) {
+      this.expected.add(name)
+      this.#noteAuthor(name)
+    }
     for (const name of optional) this.expected.delete(name)
+    for (const name of notes.passed ?? []) this.recordedBy.delete(name)
   }
 }

@@ -5,7 +5,9 @@
  */
 import { decodeJson, encodeJson, wordsOf, type TaskObject, type TaskValue } from '@celeriac/celery'
 import type { z } from 'zod'
-import type { Parameters, TaskSchema } from '../app/parameters.ts'
+import type { Parameters } from '../app/parameters.ts'
+import type { TaskArguments } from '../app/task-arguments.ts'
+import type { MaybePromise } from '../app/task-schema.ts'
 import { parseWireValues } from '../app/wire-values.ts'
 import { digest } from './journal-records.ts'
 import type { KeptInput } from './step-protocol.ts'
@@ -15,10 +17,17 @@ type Fields = Record<string, unknown>
 
 export interface RestoredInput {
   /** A list for a tuple, and an object for an object. It lacks the fields that have a problem. */
-  readonly value: object
+  readonly value: unknown
   readonly problems: readonly { readonly path: string; readonly message: string }[]
   /** The schema has changed since the input was kept. */
   readonly isChanged: boolean
+}
+
+export interface InputKeeper {
+  /** The digest of the arguments as they were sent. */
+  readonly digest: string
+  keep(value: unknown, before?: KeptInput): KeptInput
+  restore(kept?: KeptInput, isStrict?: boolean): MaybePromise<RestoredInput>
 }
 
 const innerKeys = 'items rest catchall element innerType in out options left right valueType'.split(' ')
@@ -43,14 +52,14 @@ export function digestShape(schema: z.ZodType): string {
 }
 
 /** The arguments of one call. Make it before they are parsed, because a transform may change them in place. */
-export class CallInput {
+export class CallInput implements InputKeeper {
   readonly digest: string
-  readonly #schema: TaskSchema
+  readonly #schema: z.ZodTuple | z.ZodObject
   readonly #parameters: Parameters
   readonly #text: string
 
-  constructor(schema: TaskSchema, parameters: Parameters, args: readonly TaskValue[], kwargs: TaskObject) {
-    this.#schema = schema
+  constructor({ schema, parameters }: TaskArguments, args: readonly TaskValue[], kwargs: TaskObject) {
+    this.#schema = schema as z.ZodTuple | z.ZodObject
     this.#parameters = parameters
     this.#text = encodeJson([args, kwargs], { nonFinite: 'write' })
     this.digest = digest(this.#text)
@@ -128,7 +137,12 @@ function parseAgain(
 ): { readonly data: unknown } | { readonly message: string; readonly isOtherType: boolean } {
   let problem
   try {
-    const { data, error } = parseWireValues(schema, sent, { dropsUnknownKeys: true, skipChecks })
+    const parsed = parseWireValues(schema, sent, { dropsUnknownKeys: true, skipChecks })
+    if (parsed instanceof Promise) {
+      parsed.catch(() => undefined)
+      throw new TypeError('a durable task cannot repeat an asynchronous transform of this field')
+    }
+    const { data, error } = parsed
     if (error === undefined) return { data }
     const isOtherType = error.issues.some(({ code }) => code === 'invalid_type' || code === 'invalid_union')
     const message = error.issues.map((issue) => [...issue.path, issue.message].join(': ')).join(', ')
@@ -140,7 +154,7 @@ function parseAgain(
 }
 
 /** A kept value takes precedence, unless the schema now gives another type in its place. */
-function merge(kept: unknown, fresh: unknown): unknown {
+export function merge(kept: unknown, fresh: unknown): unknown {
   if (kept === opaque || kept === undefined) return fresh
   if (kept === null) return kept
   if (fresh !== undefined && fresh !== null && Object.getPrototypeOf(kept) !== Object.getPrototypeOf(fresh))

@@ -4,13 +4,12 @@
  * does not poll early in each round. Any other worker therefore gets the call first.
  */
 import type { TaskCall } from '@celeriac/celery'
-import type { TaskApp } from '../worker/plain/app/task-app.ts'
+import { findNewerWorkerWaitMs, type TaskApp } from '../worker/plain/app/task-app.ts'
 import { journalKeyOf, waitedHeader } from './journal-records.ts'
 
 /** Holds `SINCE/RETRIES`: when the call was first left, and its retry count then. A run that goes on removes it. */
 export const leftHeader = 'celeriac_left'
 
-const defaultWaitMs = 600_000
 const roundMs = 2_000
 /** The other workers poll twice in this time. It begins early, because clocks are compared across a round trip. */
 const headStartMs = { before: 100, after: 500 }
@@ -30,7 +29,7 @@ export function measureWait(call: TaskCall, app: TaskApp, now: number, spansRetr
   const text = call.headers[leftHeader]
   const [noted = 0, retries] = typeof text === 'string' && hasWaited(call) ? text.split('/').map(Number) : []
   const since = noted > 0 && (spansRetries || retries === call.retries) ? noted : now
-  const leftMs = since + (app.waitForNewerWorkerMs ?? defaultWaitMs) - now
+  const leftMs = since + findNewerWorkerWaitMs(app) - now
   return { header: `${since}/${call.retries}`, waitedMs: now - since, leftMs }
 }
 
@@ -41,6 +40,3 @@ export const findNextOffer = (storeNow: number, { waitedMs, leftMs }: LeftWait):
 /** The time that remains of the other workers' head start in this round. */
 export const findHeadStartMs = (storeNow: number): number =>
   Math.max(0, headStartMs.before + headStartMs.after - ((storeNow + headStartMs.before) % roundMs))
-
-export const overruledWarning =
-  'no other worker has taken a durable call in time, so it goes on with code that does not fit its journal'

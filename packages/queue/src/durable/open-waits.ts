@@ -6,17 +6,19 @@ import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { markSensitive } from '../worker/plain/settling/sensitive-steps.ts'
 import { StepRunner } from '../worker/plain/settling/step-runner.ts'
 import type { CallJournal } from './call-journal.ts'
-import { checkWait, type Pending } from './check-wait.ts'
+import { checkWait, readAnswer, type Pending } from './check-wait.ts'
 import { hiddenArguments, hideArguments } from './child-signatures.ts'
 import { answerExchangeOf, answerKeyOf, planChildren } from './children.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { keptMs, never, type JournalRecord, type StepState } from './journal-records.ts'
-import { StepError, type WaitRequest } from './step-protocol.ts'
+import { StepError, type StepOutcome, type WaitRequest } from './step-protocol.ts'
 
 const explainUnsent = ({ label }: StepState, error: unknown): Error =>
   error instanceof Abandoned
     ? error
     : new StepError(`the call of the step "${label}" cannot be sent: ${wordsOf(error)}`)
+
+const noResults: ReadonlyMap<string, StepOutcome> = new Map()
 
 /** The sleeps, events and children that one run of a handler has asked for, and that are not over. */
 export class OpenWaits {
@@ -67,10 +69,12 @@ export class OpenWaits {
   dropAnswers(name: string): void {
     const { state, run } = this.#journal
     const step = state.steps.get(name)
-    step?.children?.results.forEach((_, member) => {
-      const key = answerKeyOf(state.journalId, step, member)
+    if (step?.children === undefined) return
+    const { results, parts = [] } = step.children
+    const keys = results.map((_, member) => answerKeyOf(state.journalId, step, member))
+    // A retry needs the parts of a failed step.
+    for (const key of step.outcome?.failure === undefined ? [...keys, ...parts] : keys)
       this.#deps.journal.write({ key, action: 'open', run, entries: [], keepMs: 0 }).catch(() => undefined)
-    })
   }
 
   /** A child is recorded, published, and recorded as sent. A crash in between publishes it again under the same id. */
@@ -87,7 +91,10 @@ export class OpenWaits {
         (kind === 'call' && !isSent) || failure !== undefined ? ownDueAt : (known?.dueAt ?? ownDueAt)
       let step: StepState = isSent ? known : { ...journal.identify(name, kind), dueAt }
       if (signature !== undefined && !isSent) {
-        const { plan, children } = this.#plan(step, signature, dueAt - now, runner)
+        const whole = this.#plan(step, signature, dueAt - now, runner)
+        const finished = step.attempt === 0 ? noResults : await this.#readFinished(whole.children.parts)
+        const { plan, children } =
+          finished.size === 0 ? whole : this.#plan(step, signature, dueAt - now, runner, finished)
         unsent.set((step = { ...step, children }), plan)
       }
       if (failure !== undefined)
@@ -112,11 +119,19 @@ export class OpenWaits {
     for (const sent of await Promise.allSettled(sending)) if (sent.status === 'rejected') throw sent.reason
   }
 
+  async #readFinished(parts: readonly string[] = []): Promise<ReadonlyMap<string, StepOutcome>> {
+    const answers = await Promise.all(
+      parts.map(async (key) => [key, await readAnswer(key, this.#deps)] as const),
+    )
+    return new Map(answers.flatMap(([key, answer]) => (answer === null ? [] : [[key, answer] as const])))
+  }
+
   #plan(
     step: StepState,
     signature: SignatureDict,
     timeoutMs: number,
     runner: StepRunner,
+    finished = noResults,
   ): ReturnType<typeof planChildren> {
     const { queue, deliveries } = this.#task
     const isHidden = this.#journal.isSensitive || isPrivate(signature, this.#task, this.#deps.history)
@@ -127,7 +142,13 @@ export class OpenWaits {
       ...(deliveries[0].contentType === 'application/json' && { serializer: 'json' }),
       ...(isHidden && hiddenArguments),
     }
-    const order = { state: this.#journal.state, step, route, keepMs: Math.ceil(timeoutMs) + keptMs.event }
+    const order = {
+      state: this.#journal.state,
+      step,
+      route,
+      finished,
+      keepMs: Math.ceil(timeoutMs) + keptMs.event,
+    }
     try {
       const now = this.#deps.revoked.timeOfNewCall()
       const occasion = answerKeyOf(order.state.journalId, step, 0)

@@ -9,13 +9,16 @@
 import { setImmediate } from 'node:timers/promises'
 import { Ignore } from '@celeriac/celery'
 import { ExpectedSteps } from './expected-steps.ts'
+import type { LookAheadOrder } from './look-ahead.ts'
+import { StepNames, type FormerSteps } from './step-names.ts'
 import { journalFull, journalLimits, retriedMark, StepError, Suspended } from './step-protocol.ts'
 import type {
   EndedStep,
   KeptInput,
-  KnownStep,
+  PlacedStep,
   RunNotes,
   RunStart,
+  StepGap,
   StepKind,
   StepOutcome,
   StepReply,
@@ -30,6 +33,10 @@ const trustMs = 250
 /** A step that runs for this long is recorded as begun, so that other code finds it after a crash. */
 const slowMs = 100
 
+const noGap: StepGap = { skipped: [], unseen: [], added: [] }
+
+type LookAhead = (order: LookAheadOrder) => Promise<StepGap>
+
 /** A try of a step gives an outcome, or the wait before its next try. */
 type Work = (tries: number) => Promise<StepOutcome | WaitRequest>
 
@@ -39,10 +46,15 @@ export class Replay {
   journalId = ''
   ending: Ending | null = null
   readonly expected = new ExpectedSteps()
+  readonly names: StepNames
   /** The steps whose promises the handler waits for. A wait that it has only begun does not suspend it. */
   readonly #awaited = new Set<string>()
   readonly #ask: (request: StepRequest) => Promise<StepReply>
-  readonly #known = new Map<string, KnownStep & { readonly position?: number }>()
+  readonly #known = new Map<string, PlacedStep>()
+  /** The steps that the journal had when this run began. */
+  readonly #recorded = new Set<string>()
+  /** The new steps that wait until it is clear that they are not renamed ones. */
+  readonly #held: { readonly name: string; readonly kind: StepKind; readonly begin: () => void }[] = []
   readonly #asked = new Map<string, (outcome: StepOutcome) => void>()
   /** The outcomes to hand out, by their position. None is before `#cursor`. */
   readonly #ready: (EndedStep | undefined)[] = []
@@ -63,24 +75,34 @@ export class Replay {
   #askedAt = 0
   #wake = (): void => {}
 
-  constructor(ask: (request: StepRequest) => Promise<StepReply>) {
+  constructor(ask: (request: StepRequest) => Promise<StepReply>, formerSteps?: FormerSteps) {
     this.#ask = ask
+    this.names = new StepNames(formerSteps)
   }
 
   /** @throws Suspended, StepError */
   async open(offer?: KeptInput): Promise<RunStart> {
     const start = (await this.#send({ kind: 'open', offer })) as RunStart
-    this.expected.begin(start)
+    this.names.begin(start.renamed)
+    this.expected.begin(start, (name) => this.names.isFormer(name))
+    for (const name of [...this.#known.keys(), ...start.expected]) this.#recorded.add(name)
     return start
   }
 
-  /** @throws Suspended, StepError */
-  async report(given: { readonly notes?: RunNotes; readonly isMismatch?: boolean }): Promise<void> {
-    await this.#send({ kind: 'sync', finished: [], waits: [], ...given })
+  /** Gives the name that the step has in the journal. */
+  resolve(name: string): string {
+    return this.names.resolve(name, this.#isRecorded)
   }
 
-  /** Registers a step, and returns true if it has no outcome yet. @throws StepError */
-  add(name: string, kind: StepKind, deliver: (outcome: StepOutcome) => void): boolean {
+  readonly #isRecorded = (name: string): boolean => this.#recorded.has(name)
+
+  /** @throws Suspended, StepError */
+  async report(given: { readonly notes?: RunNotes; readonly isMismatch?: boolean }): Promise<void> {
+    await this.#send({ kind: 'sync', finished: [], waits: [], gap: noGap, ...given })
+  }
+
+  /** Registers a step, and begins it if it has no outcome yet. @throws StepError */
+  add(name: string, kind: StepKind, deliver: (outcome: StepOutcome) => void, begin: () => void): void {
     const known = this.#known.get(name)
     if (this.#asked.has(name))
       throw new StepError(
@@ -97,7 +119,9 @@ export class Replay {
     this.#lastFailures = []
     this.#offer(name)
     this.#wake()
-    return known?.outcome === undefined
+    if (known?.outcome !== undefined) return
+    if (this.expected.isInDoubt && !this.#recorded.has(name)) this.#held.push({ name, kind, begin })
+    else begin()
   }
 
   runStep(name: string, work: Work): void {
@@ -168,13 +192,14 @@ export class Replay {
   }
 
   /** Runs the loop until the handler has ended. `blame` names the steps that an error came from. @throws Suspended, StepError */
-  async drive(blame: (error: unknown) => readonly string[]): Promise<Ending> {
+  async drive(blame: (error: unknown) => readonly string[], lookAhead: LookAhead): Promise<Ending> {
     for (;;) {
       await setImmediate()
       this.expected.isAnswering = false
       const { ending } = this
       if (ending === null && this.#deliverNext()) continue
-      if (this.#finished.length + this.#waits.length + this.#onConfirmed.length > 0) await this.#sync()
+      if (this.#held.length > 0) await this.#checkHeld(lookAhead)
+      else if (this.#finished.length + this.#waits.length + this.#onConfirmed.length > 0) await this.#sync()
       // After a failure, the steps that are running finish first, so that a retry does not repeat them.
       else if (
         ending !== null &&
@@ -194,25 +219,38 @@ export class Replay {
     }
   }
 
+  /** Begins the held steps, unless the worker finds that a recorded step is gone. */
+  async #checkHeld(lookAhead: LookAhead): Promise<void> {
+    const { expected } = this
+    if (expected.isInDoubt) {
+      const { missing, last } = expected
+      const find: LookAheadOrder['find'] = (given) => {
+        const name = this.resolve(given)
+        const record = this.#known.get(name) ?? { name, kind: 'step' }
+        return { name, record: this.#recorded.has(name) ? record : undefined }
+      }
+      const work = this.#held.filter(({ kind }) => kind === 'step' || kind === 'call').map(({ name }) => name)
+      const found =
+        last !== undefined && missing.length > 0
+          ? await lookAhead({ missing, last, find })
+          : { skipped: [], unseen: missing, added: missing.length > 0 ? [] : work }
+      const gap = { ...found, unseen: [...found.unseen, ...expected.noteChecked()] }
+      const finished = this.#finished.splice(0)
+      await this.#send({ kind: 'sync', finished, waits: [], gap, isMismatch: gap.skipped.length > 0 })
+    }
+    for (const { begin } of this.#held.splice(0)) begin()
+  }
+
   #describeEnd(ending: Ending, blame: (error: unknown) => readonly string[]): StepRequest {
     const { expected } = this
-    if ('value' in ending) {
-      const unread = [...this.#known.keys()].filter((name) => !this.#asked.has(name))
-      return {
-        kind: 'end',
-        failed: [],
-        unread,
-        caught: this.#caught,
-        isMismatch: expected.isMissingAt('success'),
-      }
-    }
+    if ('value' in ending)
+      return { kind: 'end', failed: [], caught: this.#caught, isMismatch: expected.isMissingAt('success') }
     const { error } = ending
     const unseen = this.#ready.flatMap((step) => (step?.outcome.failure === undefined ? [] : [step.name]))
     const failed = [...this.#lastFailures, ...unseen, ...blame(error)]
     return {
       kind: 'end',
       failed,
-      unread: [],
       caught: error instanceof Error && retriedMark in error ? [] : this.#caught,
       isMismatch: expected.isMissingAt(error instanceof Ignore ? 'success' : 'error'),
       notes: expected.takeNotes({ optional: expected.listOptional(failed) }),
@@ -245,6 +283,7 @@ export class Replay {
       if (step === undefined) continue
       this.#ready[this.#cursor] = undefined
       if (step.outcome.failure !== undefined) this.noteFailed(step.name)
+      if (step.name === this.expected.last) this.expected.last = undefined
       this.expected.isAnswering = true
       this.#asked.get(step.name)?.(step.outcome)
       return true
@@ -275,7 +314,11 @@ export class Replay {
     for (const start of starts) start()
   }
 
-  async #send(request: StepRequest): Promise<RunStart | undefined> {
+  async #send(given: StepRequest): Promise<RunStart | undefined> {
+    let request = given
+    if (given.isMismatch === true) request = { gap: { ...noGap, skipped: this.expected.missing }, ...given }
+    const renamed = this.names.takeUnnoted()
+    if (renamed.length > 0) request = { ...request, notes: { ...request.notes, renamed } }
     const askedAt = performance.now()
     const reply = await this.#ask(request)
     if (reply.kind !== 'steps') {
@@ -284,6 +327,7 @@ export class Replay {
       throw error
     }
     this.#askedAt = askedAt
+    if (request.gap !== undefined) this.expected.dismiss(request.gap.skipped)
     this.journalId = reply.journalId
     for (const { name, kind, outcome, isSent, tries } of reply.steps) {
       this.#known.set(name, { name, kind, outcome, isSent, tries, position: this.#ready.push(undefined) - 1 })

@@ -32,6 +32,19 @@ export interface KnownStep {
   readonly tries?: number | undefined
 }
 
+/** `position` is the place of its latest record in the journal. */
+export type PlacedStep = KnownStep & { readonly position?: number }
+
+/** The recorded steps that a handler has not asked for. */
+export interface StepGap {
+  /** It has passed over these. */
+  readonly skipped: readonly string[]
+  /** It may still ask for these. */
+  readonly unseen: readonly string[]
+  /** It wants to run these steps or children, which are not recorded, before it has caught up with its journal. */
+  readonly added: readonly string[]
+}
+
 export type EndedStep = KnownStep & { readonly outcome: StepOutcome }
 
 export interface WaitRequest {
@@ -61,6 +74,8 @@ export interface RunNotes {
   readonly optional?: readonly string[]
   /** The handler has asked for a step after I/O outside steps, so a replay may ask in another order. */
   readonly isLoose?: boolean
+  /** Pairs of a step's name and its former one. */
+  readonly renamed?: readonly (readonly [string, string])[]
 }
 
 /** The facts of the journal that a handler needs before it starts. */
@@ -72,8 +87,13 @@ export interface RunStart {
   readonly wasAccepted: boolean
   /** The steps that the handler must ask for again, in the journal's order. */
   readonly expected: readonly string[]
+  /** Other code has recorded these steps, and a retry may skip them. */
+  readonly optional: readonly string[]
+  readonly renamed: readonly (readonly [string, string])[]
   readonly isLoose: boolean
-  /** The handler's source has never changed, so only its steps can show a change in the functions that it calls. */
+  /** Other code has recorded some of the steps. */
+  readonly isChanged: boolean
+  /** All runs had the same source, so only the steps can show a change, such as one in an installed package. */
   readonly hasOneVersion: boolean
   /** Another version has run the call last. */
   readonly isHandover: boolean
@@ -82,6 +102,7 @@ export interface RunStart {
 export type StepRequest = {
   /** This code does not fit the journal. */
   readonly isMismatch?: boolean
+  readonly gap?: StepGap
   readonly notes?: RunNotes | undefined
   /** The handler has gone on after these steps failed with an error that `retryFor` matches. */
   readonly caught?: readonly string[]
@@ -90,8 +111,8 @@ export type StepRequest = {
   /** Records steps, begins waits, and asks which waits are over. */
   | { readonly kind: 'sync'; readonly finished: readonly EndedStep[]; readonly waits: readonly WaitRequest[] }
   | { readonly kind: 'suspend' }
-  /** A retry runs the steps in `failed` again. The handler has not asked for those in `unread`. */
-  | { readonly kind: 'end'; readonly failed: readonly string[]; readonly unread: readonly string[] }
+  /** A retry runs the steps in `failed` again. */
+  | { readonly kind: 'end'; readonly failed: readonly string[] }
 )
 
 export type StepReply =

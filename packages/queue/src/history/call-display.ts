@@ -1,4 +1,4 @@
-import { pythonRepr, type TaskFailure, type TaskValue } from '@celeriac/celery'
+import { javascriptRepr, pythonRepr, type TaskFailure, type TaskValue } from '@celeriac/celery'
 import {
   historyLimits,
   maskedValue,
@@ -82,7 +82,9 @@ export class CallDisplay {
 
   /** With `isOwn`, the worker made the error, so it cannot repeat an argument. */
   failure({ exception, traceback }: TaskFailure, isOwn: boolean): FailureFields {
-    const type = toStorableText(exception.exc_type, historyLimits.name)
+    // A plain `Error` crosses the wire as Python's `Exception`.
+    const isError = this.#policy.isJavaScript && exception.exc_type === 'Exception'
+    const type = isError ? 'Error' : toStorableText(exception.exc_type, historyLimits.name)
     if (this.#hidesOutput && !isOwn) {
       const lines = traceback === null ? [] : cutMiddle(traceback).split('\n')
       const frames = lines.filter((line) => stackFrame.test(line)).join('\n')
@@ -104,7 +106,10 @@ export class CallDisplay {
 
   #repr(value: unknown, isTuple = false): string {
     this.#room = mostShownValues
-    const text = pythonRepr(this.#mask(value, 0), { ...reprOptions, isTuple })
+    const text = (this.#policy.isJavaScript ? javascriptRepr : pythonRepr)(this.#mask(value, 0), {
+      ...reprOptions,
+      isTuple,
+    })
     return toStorableText(text, historyLimits.value)
   }
 

@@ -55,6 +55,8 @@ export interface KnownTasks {
 /** The options of a task and of its application, combined. */
 export interface HistoryPolicy {
   readonly isDeclared: boolean
+  /** The task is declared in TypeScript, so its values are shown as JavaScript. */
+  readonly isJavaScript: boolean
   readonly isRecorded: boolean
   readonly isSensitive: boolean
   readonly perSecond: number
@@ -99,6 +101,7 @@ export class HistoryPolicies {
     const sample = options.find((each) => each.sample !== undefined)?.sample ?? defaultSample
     return {
       isDeclared: task !== null,
+      isJavaScript: task?.check !== undefined,
       isRecorded: levels[0] !== false,
       isSensitive: task?.options.sensitive ?? taskDefaults?.sensitive ?? false,
       perSecond: sample === 'all' ? Infinity : sample,

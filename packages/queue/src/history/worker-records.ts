@@ -174,7 +174,8 @@ export const unreachedRecord = (
   },
 })
 
-function reasonOf(end: TaskEnd, { isQuarantined }: PlainTask): string | undefined {
+function reasonOf(end: TaskEnd, { isQuarantined, isParked }: PlainTask): string | undefined {
+  if (end.kind === 'failed' && isParked) return 'malformed'
   if (end.kind === 'settled') return end.reason === 'revoked' ? undefined : (end.reason ?? undefined)
   if (end.kind === 'lost') return isQuarantined ? 'poison' : 'worker_lost'
   if (end.kind === 'killed') return end.reason

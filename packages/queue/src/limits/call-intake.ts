@@ -81,11 +81,6 @@ export class CallIntake {
     const { id = '' } = outcome as Partial<Run>
     if (task.returns === 0 || id !== note.id) task.mergedWith = taskIdOf({ id })
     task.hasPrivateOutcome = outcome.isPrivate === true
-    if (outcome.isDropped === true)
-      this.#host.logger.warn(
-        { task: task.name, task_id: task.id },
-        'another call of its key has succeeded and its result is no longer kept, so this retry ends with null',
-      )
     this.#host.metrics.duplicates.inc({ task: task.name, limit: kind })
     this.#host.answer(task, decodeOutcome(outcome))
   }

@@ -81,7 +81,19 @@ export const encodeOutcome = (isSuccess: boolean, value: TaskValue | TaskFailure
   text: encodeJson(value, { nonFinite: 'write' }),
 })
 
-export function decodeOutcome({ isSuccess, text }: Outcome): HandlerOutcome {
+const resultNotKept: TaskFailure = {
+  exception: {
+    exc_type: 'ResultNotKept',
+    exc_module: 'celeriac.errors',
+    exc_message: [
+      'another call of this key has done the work, but its result was not kept; if you need the result, make a new call',
+    ],
+  },
+  traceback: null,
+}
+
+export function decodeOutcome({ isSuccess, text, isDropped }: Outcome): HandlerOutcome {
+  if (isDropped === true) return { kind: 'failed', failure: resultNotKept }
   const value = decodeJson(text)
   return isSuccess
     ? { kind: 'returned', value }

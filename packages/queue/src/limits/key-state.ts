@@ -116,7 +116,9 @@ function write(before: KeyState, changes: Partial<KeyState>, now: number, keepUn
 }
 
 /** Decides what becomes of a call that a worker has received, reviews, or is about to start. */
-export function decide(limit: MergeLimit, before: KeyState, visit: Visit, now: number): Decision {
+export function decide(limit: MergeLimit, before: KeyState, given: Visit, now: number): Decision {
+  // A late call must not overwrite a newer value, so it is treated like the retry of an old failure.
+  const visit = isLate(limit, before, given) ? { ...given, isResent: true } : given
   const arrivedAt = Math.max(now, before.writtenAt)
   const position = visit.note.position ?? findPosition(limit, before, visit, arrivedAt)
   // A handler that calls its own key, for example for the next page, means another run.
@@ -142,6 +144,17 @@ export function decide(limit: MergeLimit, before: KeyState, visit: Visit, now: n
     note,
     verdict: { kind: 'run', run: { ...position, id: note.id, startedAt: state.writtenAt } },
   }
+}
+
+/** Tells whether a debounced call was made before one that has started, by more than the callers' clocks may differ. */
+function isLate({ kind }: MergeLimit, before: KeyState, { sentAt, origin, note }: Visit): boolean {
+  if (kind !== 'debounce' || sentAt === null || origin === null) return false
+  const startedAt = Math.max(before.running?.madeAt ?? 0, before.last === null ? 0 : madeAtOf(before.last))
+  if (note.position !== null) return note.position.order === sentAt && sentAt < startedAt
+  // The delay of the caller's previous call shows how far its clock can be behind.
+  const previous = before.newest?.find((each) => each.origin === origin)
+  const behindMs = previous === undefined ? 0 : Math.max(0, previous.arrivedAt - previous.sentAt)
+  return sentAt + behindMs < startedAt
 }
 
 function findPosition({ kind }: MergeLimit, before: KeyState, visit: Visit, arrivedAt: number): Position {

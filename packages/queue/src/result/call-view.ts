@@ -1,34 +1,21 @@
 import { readyStates, type CallInstance, type TaskMeta } from '@celeriac/celery'
-import { isAppError, type Clock } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { isAppError } from '@celeriac/core'
 import { copyIdOf, instanceOfMeta } from './own-results.ts'
 import type { ResultBackend } from './result-backend.ts'
 import type { OnMeta, OnUnreadable } from './watchers.ts'
-
-interface WaitingApp {
-  readonly clock: Clock
-  readonly options: { readonly logger?: Logger }
-}
 
 /** The states that the ids of a call held when it was made. */
 type EarlierStates = readonly (TaskMeta | undefined)[]
 
 const lookAgainMs = 1_000
-const warnAfterMs = 30_000
-const warnedApps = new WeakSet<WaitingApp>()
-/** Such a worker leaves no trace, so its call looks like one that is still queued, and the wait cannot safely be ended. */
-const takenIdAdvice =
-  "holds another call's success, so no result will arrive if a Python worker, or one of 0.4.0 or older, runs this call; " +
-  'use a new taskId, forget() the old result before you call, or read the first result with app.result(id)'
 
 /** Shows a backend as the handles of one call see it: without the states of other calls that have the same ids. */
 export function viewOfCall(
   backend: ResultBackend,
   instance: CallInstance,
-  app: WaitingApp,
   earlier: EarlierStates,
 ): ResultBackend {
-  const view = new CallView(backend, instance, app, earlier)
+  const view = new CallView(backend, instance, earlier)
   return new Proxy(backend, {
     get(_, name): unknown {
       const owner = name in view ? view : backend
@@ -38,19 +25,15 @@ export function viewOfCall(
   })
 }
 
-class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'explainWait'> {
+class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget'> {
   readonly #backend: ResultBackend
   readonly #instance: CallInstance
-  readonly #app: WaitingApp
   readonly #earlier: EarlierStates
-  /** These ids hold another call's success, and no worker has stored a state of this call. */
-  readonly #takenIds = new Set<string>()
 
-  constructor(backend: ResultBackend, instance: CallInstance, app: WaitingApp, earlier: EarlierStates) {
+  constructor(backend: ResultBackend, instance: CallInstance, earlier: EarlierStates) {
     this.#earlier = earlier
     this.#backend = backend
     this.#instance = instance
-    this.#app = app
   }
 
   async find(taskIds: readonly string[]): Promise<ReadonlyMap<string, TaskMeta>> {
@@ -59,18 +42,19 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
     for (const id of taskIds) {
       const meta = this.#choose(stored.get(id), stored.get(copyIdOf(id, this.#instance)))
       if (meta !== undefined) found.set(id, { ...meta, task_id: id })
-      if (meta === undefined && stored.get(id)?.status === 'SUCCESS') this.#takenIds.add(id)
-      else this.#takenIds.delete(id)
     }
     return found
   }
 
   async watch(taskIds: readonly string[], onMeta: OnMeta, onUnreadable?: OnUnreadable): Promise<() => void> {
     const removals = new Map<string, () => void>()
+    const watchCopy = (id: string): void => {
+      if (!removals.has(id)) removals.set(id, this.#watchCopy(id, onMeta, onUnreadable))
+    }
     const onState = (meta: TaskMeta): void => {
-      if (instanceOfMeta(meta)?.text === this.#instance.text) onMeta(meta)
-      else if (readyStates.has(meta.status))
-        removals.set(meta.task_id, this.#watchCopy(meta.task_id, onMeta, onUnreadable))
+      const owner = instanceOfMeta(meta)
+      if (owner?.text === this.#instance.text) onMeta(meta)
+      else if (owner !== null || readyStates.has(meta.status)) watchCopy(meta.task_id)
     }
     const removeCopies = (): void => removals.forEach((remove) => remove())
     try {
@@ -89,23 +73,8 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
     return this.#backend.forget(this.#withCopies(taskIds))
   }
 
-  explainWait(taskIds: readonly string[]): string | undefined {
-    const id = taskIds.find((each) => this.#takenIds.has(each))
-    return id === undefined ? undefined : `the task id ${id} ${takenIdAdvice}`
-  }
-
-  #warnOnce(taskId: string): void {
-    if (!this.#takenIds.has(taskId) || warnedApps.has(this.#app)) return
-    warnedApps.add(this.#app)
-    const { logger } = this.#app.options
-    if (logger === undefined)
-      process.emitWarning(`still waiting: the task id ${taskId} ${takenIdAdvice}`, 'CeleriacWarning')
-    else logger.warn({ task_id: taskId }, `still waiting: the task id ${takenIdAdvice}`)
-  }
-
-  /** The end of another call has ended the watch of the id. The id is still polled, because a replacement ends there. */
+  /** Another call holds the id. The id is still polled, because a replacement ends there. */
   #watchCopy(id: string, onMeta: OnMeta, onUnreadable?: OnUnreadable): () => void {
-    const warnAt = this.#app.clock.now() + warnAfterMs
     let isOver = false
     let unwatch: (() => void) | undefined
     let cancelLook: (() => void) | undefined
@@ -127,7 +96,6 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'exp
         if (!isAppError(error) || !error.retryable) onUnreadable?.(error)
       }
       if (isOver) return end()
-      if (this.#app.clock.now() >= warnAt) this.#warnOnce(id)
       // The timer must not keep a program alive whose application has stopped.
       const timer = setTimeout(() => void look(), lookAgainMs).unref()
       cancelLook = () => clearTimeout(timer)

@@ -54,9 +54,9 @@ export async function* completions(
       if (unreadable.length > 0) throw unreadable[0]
       signal?.throwIfAborted()
       if (isLate) {
-        const message = `${waiting.size} of ${taskIds.length} tasks had no result in ${timeout} s`
-        const cause = backend.explainWait?.([...waiting])
-        throw new ResultTimeoutError(cause === undefined ? message : `${message}: ${cause}`)
+        throw new ResultTimeoutError(
+          `${waiting.size} of ${taskIds.length} tasks had no result in ${timeout} s`,
+        )
       }
       await new Promise<void>((resolve) => (wake = resolve))
     }

@@ -1,6 +1,6 @@
 /**
- * A task id holds one state, and its first success stays. A call whose id the program has chosen therefore stores a copy
- * under a key of its own whenever the id cannot keep its state. Calls with other ids cost no further read or write.
+ * A task id holds one state, that of its newest call. A call whose id the program has chosen therefore also stores its end
+ * under a key of its own. Calls with other ids cost no further read or write.
  */
 import {
   deriveInstance,
@@ -35,43 +35,71 @@ const chosenAt = (meta: TaskMeta): number => instanceOfMeta(meta)?.appliedAt ?? 
 
 const hasChosenId = (meta: TaskMeta): boolean => Number.isFinite(chosenAt(meta))
 
+/** Calls of one millisecond are told apart by the times of their messages, which grow within a process. */
+function isOlder(meta: TaskMeta, other: TaskMeta): boolean {
+  if (chosenAt(meta) !== chosenAt(other)) return chosenAt(meta) < chosenAt(other)
+  const [own, others] = [parseIdentity(meta.celeriac_call, null), parseIdentity(other.celeriac_call, null)]
+  return (
+    hasChosenId(meta) && own.instance.text !== others.instance.text && (own.time ?? 0) < (others.time ?? 0)
+  )
+}
+
 export const copyMeta = (meta: TaskMeta): TaskMeta => ({
   ...meta,
   task_id: copyIdOf(meta.task_id, instanceOfMeta(meta) ?? onlyInstance),
 })
 
-/** A failure always needs a copy, because the end of any later call overwrites it. */
-export function needsCopy(meta: TaskMeta, stored: TaskMeta | undefined): boolean {
-  if (!hasChosenId(meta)) return false
-  if (meta.status === 'FAILURE' || meta.status === 'REVOKED') return true
-  if (stored === undefined || !readyStates.has(stored.status)) return false
-  return instanceOfMeta(stored)?.text !== instanceOfMeta(meta)?.text
-}
+const isEnd = ({ status }: TaskMeta): boolean => readyStates.has(status)
 
-/** A call that was running when it was replaced can end after the caller has cleared its id. */
+const toCopy = (meta: TaskMeta): StoredResult => ({ meta: copyMeta(meta), replyTo: null })
+
+export const needsCopy = (meta: TaskMeta): boolean => hasChosenId(meta) && isEnd(meta)
+
+/** The state is that of a call which was made before the stored one. */
+export const isOutdated = (meta: TaskMeta, stored: TaskMeta | undefined): boolean =>
+  stored !== undefined && hasChosenId(meta) && isOlder(meta, stored)
+
+/** A backend lets no state replace a success, and only an end replace another end, so the id must be cleared first. */
 export const displaces = (meta: TaskMeta, stored: TaskMeta | undefined): boolean =>
-  stored !== undefined && instanceOfMeta(meta)?.isReplacing === true && chosenAt(stored) < chosenAt(meta)
+  stored !== undefined && isEnd(stored) && isOlder(stored, meta)
+
+/** Each end stays as a copy, for its call's handle and for a redelivery. Not every call has made one itself. */
+export async function clearIds(backend: ResultBackend, states: readonly TaskMeta[]): Promise<void> {
+  const stored = states.filter(isEnd)
+  if (stored.length === 0) return
+  const owned = stored.filter((meta) => instanceOfMeta(meta) !== null)
+  if (owned.length > 0) await backend.store(owned.map(toCopy))
+  await backend.forget(stored.map((meta) => meta.task_id))
+}
 
 export async function storeWithCopies(
   backend: ResultBackend,
   results: readonly StoredResult[],
 ): Promise<void> {
-  const chosen = results.filter(({ meta }) => hasChosenId(meta)).map(({ meta }) => meta)
+  const chosen = results.filter(({ meta }) => hasChosenId(meta))
   if (chosen.length === 0 || !isSharedBackend(backend)) return backend.store(results)
-  const toCopy = (meta: TaskMeta): StoredResult => ({ meta: copyMeta(meta), replyTo: null })
-  const before = await findReadable(backend, chosen)
-  const copied = new Set(
-    chosen.filter((meta) => before === null || needsCopy(meta, before.get(meta.task_id))),
-  )
-  const displacing = chosen.filter((meta) => displaces(meta, before?.get(meta.task_id)))
-  if (displacing.length > 0) await backend.forget(displacing.map((meta) => meta.task_id))
-  await backend.store([...results, ...[...copied].map(toCopy)])
-  // Another call may have succeeded between the read and the write.
-  const unsure = chosen.filter((meta) => meta.status === 'SUCCESS' && !copied.has(meta))
-  if (unsure.length === 0) return
-  const after = await findReadable(backend, unsure)
-  const keptOut = unsure.filter((meta) => after === null || needsCopy(meta, after.get(meta.task_id)))
-  if (keptOut.length > 0) await backend.store(keptOut.map(toCopy))
+  const metas = chosen.map(({ meta }) => meta)
+  const before = await findReadable(backend, metas)
+  const newest = new Map(before)
+  for (const meta of metas) if (!isOutdated(meta, newest.get(meta.task_id))) newest.set(meta.task_id, meta)
+  const isNewest = ({ meta }: StoredResult): boolean => !isOutdated(meta, newest.get(meta.task_id))
+  const copies = chosen
+    .filter((result) => needsCopy(result.meta) || !isNewest(result))
+    .map(({ meta }) => toCopy(meta))
+  const findDisplaced = (stored: typeof before): readonly StoredResult[] =>
+    chosen.filter((result) => isNewest(result) && displaces(result.meta, stored?.get(result.meta.task_id)))
+  const clear = (displacing: readonly StoredResult[], stored: typeof before): Promise<void> =>
+    clearIds(
+      backend,
+      displacing.flatMap(({ meta }) => stored?.get(meta.task_id) ?? []),
+    )
+  await clear(findDisplaced(before), before)
+  await backend.store([...copies, ...results.filter(isNewest)])
+  // An older call may have succeeded between the read and the write.
+  const after = await findReadable(backend, metas.filter(isEnd))
+  const keptOut = findDisplaced(after)
+  await clear(keptOut, after)
+  if (keptOut.length > 0) await backend.store(keptOut)
 }
 
 /** Gives null if a state cannot be decoded, which must not fail the calls that come after it. */
@@ -79,10 +107,12 @@ const findReadable = (
   backend: ResultBackend,
   metas: readonly TaskMeta[],
 ): Promise<ReadonlyMap<string, TaskMeta> | null> =>
-  backend.find(metas.map((meta) => meta.task_id)).catch((error: unknown) => {
-    if (isAppError(error) && error.retryable) throw error
-    return null
-  })
+  metas.length === 0
+    ? Promise.resolve(null)
+    : backend.find(metas.map((meta) => meta.task_id)).catch((error: unknown) => {
+        if (isAppError(error) && error.retryable) throw error
+        return null
+      })
 
 /** Finds the end that an earlier delivery of this very call has stored. */
 export async function findOwnEnd(
@@ -90,7 +120,7 @@ export async function findOwnEnd(
   call: TaskCall,
 ): Promise<TaskMeta | undefined> {
   const { instance } = readIdentity(call)
-  const ids = instance.appliedAt === null ? [call.id] : [call.id, copyIdOf(call.id, instance)]
+  const ids = [call.id, copyIdOf(call.id, instance)]
   const found = await reader.find(ids)
   const isOwn = (meta: TaskMeta): boolean => {
     if (meta.celeriac_call !== undefined) return instanceOfMeta(meta)?.text === instance.text

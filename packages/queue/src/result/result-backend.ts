@@ -84,8 +84,6 @@ export interface ResultBackend {
     onMeta: (meta: TaskMeta) => void,
     onUnreadable?: (error: unknown) => void,
   ): Promise<() => void>
-  /** Names a reason why these watched tasks may never get a result. @internal */
-  explainWait?(taskIds: readonly string[]): string | undefined
   forget(taskIds: readonly string[]): Promise<void>
   saveGroup(groupId: string, result: ResultTuple): Promise<void>
   findGroup(groupId: string): Promise<ResultTuple | null>

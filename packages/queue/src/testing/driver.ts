@@ -12,6 +12,7 @@ import { never } from '../durable/journal-records.ts'
 import type { MemoryJournalStore } from '../journal/memory-journal-store.ts'
 import { currentHandler } from '../worker/plain/app/current-task.ts'
 import type { PlainWorker } from '../worker/plain/plain-worker.ts'
+import { AttemptCounts } from './attempt-counts.ts'
 import type { AttemptLog, TaskAttempt } from './attempt-log.ts'
 import type { HeldCall, TestBroker } from './test-broker.ts'
 import type { TestClock } from './test-clock.ts'
@@ -90,8 +91,9 @@ export class Driver {
     const { clock, log, worker } = this.#deps
     const { until = Infinity } = goal
     const first = log.attempts.length
+    const counts = new AttemptCounts(first)
     for (let moves = 0; ; moves++) {
-      await this.#settle(goal, first)
+      await this.#settle(goal, counts)
       const calls = this.#select(goal)
       const isIdle = calls.length === 0 && worker.held.all().length === 0 && !this.#hasStoredWork()
       if (goal.isReached?.() === true || (isIdle && until === Infinity)) break
@@ -104,13 +106,13 @@ export class Driver {
     return log.attempts.slice(first)
   }
 
-  async #settle(goal: Goal, first: number): Promise<void> {
+  async #settle(goal: Goal, counts: AttemptCounts): Promise<void> {
     const { broker, log, worker, maxAttempts, timeoutMs } = this.#deps
     let progress = { count: log.progress, at: realNow(), turns: 0 }
     for (let quiet = 0; quiet < quietTurns;) {
       if (this.#isStopped) throw invalid('the test queue has stopped')
       const before = this.#activity
-      await this.#release(goal, maxAttempts - (log.attempts.length - first))
+      await this.#release(goal, maxAttempts - counts.findMost(log.attempts), counts)
       await passTurn()
       const [parked] = broker.parked.splice(0)
       if (parked !== undefined) throw invalid(`the worker cannot read a call of ${parked}`)
@@ -150,12 +152,13 @@ export class Driver {
     )
   }
 
-  async #release(goal: Goal, attemptsLeft: number): Promise<void> {
+  async #release(goal: Goal, attemptsLeft: number, counts: AttemptCounts): Promise<void> {
     const { broker, clock, worker } = this.#deps
     const due = this.#select(goal).filter(({ dueAt }) => dueAt <= clock.now())
     if (due.length === 0) return
     if (attemptsLeft <= 0) throw this.#explainEndlessRun(due)
     for (const queue of new Set(due.flatMap(({ queues }) => queues))) await worker.addQueue(queue)
+    for (const { call } of due) counts.noteCall(call)
     broker.release(due)
   }
 
@@ -168,28 +171,25 @@ export class Driver {
   }
 
   #explainEndlessRun(due: readonly HeldCall[]): AppError {
-    const { log, worker, maxAttempts } = this.#deps
+    const { log, maxAttempts } = this.#deps
     const error = log.attempts.at(-1)?.error
     const last = error === undefined ? '' : ` (last error: ${messageOf(error)})`
-    const scheduled = log.attempts
-      .slice(-maxAttempts)
-      .filter(({ name, retries }) => retries === 0 && worker.tasks.find(name)?.options.schedule !== undefined)
-      .map(({ name }) => name)
-    const advice =
-      this.#deps.firesSchedules && scheduled.length > 1
-        ? `the schedule of ${list(scheduled)} keeps firing, so pass schedules: false to createTestQueue()`
-        : 'it may retry or call itself for ever, so use advance()'
     return invalid(
       `${list(due.map(nameOf))} is still enqueued after ${maxAttempts} attempts${last}; ` +
-        `${advice}, or raise maxAttempts`,
+        'it may retry or call itself for ever, so use advance(), or raise maxAttempts',
     )
   }
 
   #explainDeadlock(calls: readonly HeldCall[]): AppError {
-    const { broker, worker } = this.#deps
+    const { broker, worker, firesSchedules } = this.#deps
     const others = broker.held.filter((held) => !calls.includes(held)).map(nameOf)
     const hint = others.length === 0 ? '' : `; it may wait for ${list(others)}, which needs stub() or drain()`
-    return invalid(`${list([...worker.held.all(), ...calls].map(nameOf))} cannot finish${hint}`)
+    const hasSchedules =
+      firesSchedules && worker.tasks.names().some((name) => worker.tasks.find(name)?.options.schedule)
+    const advice = hasSchedules
+      ? '; if a schedule keeps it busy, pass schedules: false to createTestQueue()'
+      : ''
+    return invalid(`${list([...worker.held.all(), ...calls].map(nameOf))} cannot finish${hint}${advice}`)
   }
 }
 

@@ -186,6 +186,8 @@ export class TestBroker {
   }
 
   #noteParked({ headers = {} }: OutgoingMessage): void {
+    // Such a call has failed in plain sight.
+    if (headers[parkedHeader.reason] === 'TASK_ALGORITHM_NOT_FOUND') return
     this.parked.push(
       [headers['task'], headers[parkedHeader.problems]].filter((each) => typeof each === 'string').join(': '),
     )

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { check, type CeleriacOptions } from '../app/app-options.ts'
 import type { CallOptions } from '../app/call-options.ts'
 import type { Celeriac } from '../app/celeriac.ts'
-import type { TaskSchema } from '../app/parameters.ts'
+import type { InputOf, TaskSchema } from '../app/task-schema.ts'
 import type { DelayArguments, Task } from '../app/task.ts'
 import { testSeam } from '../app/test-seam.ts'
 import { assertKnownOptions } from '../known-options.ts'
@@ -106,7 +106,7 @@ export class TestQueue {
    */
   async run<Schema extends TaskSchema, Result>(
     task: Task<Schema, Result>,
-    input: z.input<Schema>,
+    input: InputOf<Schema>,
     { retries, signal, taskId = newId(), ...options }: RunOptions = {},
   ): Promise<TaskAttempt<Result>> {
     const { declared, driver, log, worker } = this.#rig
@@ -117,7 +117,7 @@ export class TestQueue {
     const further = { ...options.options, ...(retries === undefined ? {} : { retries }) }
     const first = log.attempts.length
     const find = (): TaskAttempt | undefined => log.attempts.slice(first).find(({ id }) => id === taskId)
-    await task.applyAsync({ ...options, args, kwargs, taskId, options: further })
+    await task.applyAsync({ ...options, args, kwargs, taskId, options: further } as never)
     if (signal !== undefined) log.signals.set(taskId, signal)
     await driver.drive(() => ({
       selects: ({ call }) => call.id === taskId && find() === undefined,

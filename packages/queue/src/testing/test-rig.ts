@@ -132,6 +132,8 @@ export async function startRig(
   await reconfigure(
     app,
     {
+      // No newer worker can come.
+      waitForNewerWorker: 0,
       ...original,
       broker: connection,
       backend: storesNothing ? 'disabled://' : createBackend(),

@@ -63,9 +63,9 @@ test('a task of named parameters is called by name, and takes a mixture', async 
 })
 
 test.each([
-  [{ args: [] }, "add() missing 1 required positional argument: 'arg1'"],
-  [{ args: [1, 2, 3] }, 'add() takes from 1 to 2 positional arguments but 3 were given'],
-  [{ args: [1], kwargs: { z: 1 } }, "add() got an unexpected keyword argument 'z'"],
+  [{ args: [] }, "tasks.add needs the argument 'arg1'"],
+  [{ args: [1, 2, 3] }, 'tasks.add takes from 1 to 2 arguments, but got 3'],
+  [{ args: [1], kwargs: { z: 1 } }, "tasks.add has no field 'z'"],
 ])('a call that cannot work is refused before it is sent: %j', async (call, text) => {
   const { add, other } = await withTasks()
   await expect(add.applyAsync(call)).rejects.toThrow(new TypeError(text))

@@ -79,7 +79,9 @@ test.each([
   [z.tuple([]), [1], {}, 'f() takes 0 positional arguments but 1 was given'],
   [z.tuple([z.number()]), [1], { arg1: 1 }, "f() got an unexpected keyword argument 'arg1'"],
 ])('arguments that do not fit are refused in the words of Python: %#', (schema, args, kwargs, text) => {
-  expect(() => bindArguments('tasks.f', parametersOf(schema), args, kwargs)).toThrow(new TypeError(text))
+  expect(() => bindArguments('tasks.f', parametersOf(schema), args, kwargs, 'python')).toThrow(
+    new TypeError(text),
+  )
 })
 
 test('the values of a call are checked before the handler sees them, each problem by the name of its field', async () => {

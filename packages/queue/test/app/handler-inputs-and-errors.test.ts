@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { z as z3 } from 'zod/v3'
 import { Decimal, Uuid, type TaskSchema, type TaskValue } from '../../src/index.ts'
 import { tasksPerSecond } from '../../src/worker/plain/waiting/rate-limit.ts'
 import { servedApp } from './served-app.ts'
@@ -75,13 +74,9 @@ test('invalid values are not sent, unless the task opts out of the check', async
   expect(await broker.depths(['celery'])).toMatchObject([{ messages: 1 }])
 })
 
-test.each([
-  [z3.tuple([]), 'comes from zod 3'],
-  [z.union([z.object({}), none]), 'is a union schema; wrap it'],
-  [() => null, 'is not a zod schema'],
-])('an unusable schema is rejected with the cause (%#)', async (schema, text) => {
+test('anything but a Standard Schema is rejected', async () => {
   const { app } = await servedApp()
-  expect(() => app.task('job', schema as unknown as TaskSchema, () => null)).toThrow(text)
+  expect(() => app.task('job', {} as TaskSchema, () => null)).toThrow('is not a Standard Schema')
 })
 
 test('rate limits may spell out their unit, and unreadable ones are rejected at declaration', async () => {

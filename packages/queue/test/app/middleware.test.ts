@@ -134,7 +134,7 @@ test.each<[string, Middleware['run'], unknown[]]>([
 })
 
 test('middleware sees invalid arguments and each retry', async () => {
-  const { app, startWorker } = await servedApp()
+  const { app, startWorker } = await servedApp({ waitForNewerWorker: 0 })
   const errors = []
   app.use({ run: (_, next) => next().catch((error) => void errors.push(error.constructor.name)) })
   const flaky = app.task('flaky', z.tuple([z.number()]), (_, context) =>

@@ -55,7 +55,12 @@ async function cluster(say: (what: string, context: TaskContext) => void | Promi
     return broker
   }
   const anApp = async () =>
-    new Celeriac({ broker: await connect(), backend: new MemoryBackend({ results }), resultExtended: true })
+    new Celeriac({
+      waitForNewerWorker: 0,
+      broker: await connect(),
+      backend: new MemoryBackend({ results }),
+      resultExtended: true,
+    })
   const client = await anApp()
   onTestFinished(() => client.stop())
   const inside = await anApp()
@@ -98,12 +103,12 @@ test('invalid values are rejected by name, in the caller and in the worker', asy
   await expect(unchecked.get({ timeout })).rejects.toMatchObject(invalid)
 })
 
-test('a call that nobody checked fails in the words of Python', async () => {
+test('a call that nobody checked fails with the missing field', async () => {
   const { client } = await cluster()
   const result = await client.sendTask('tasks.greet')
   await expect(result.get({ timeout })).rejects.toMatchObject({
     name: 'TypeError',
-    message: "greet() missing 1 required positional argument: 'name'",
+    message: "tasks.greet needs the field 'name'",
   })
 })
 

@@ -6,9 +6,11 @@ test('the compiler knows which arguments a partial signature still takes, and wh
   const compiler = join(import.meta.dirname, '../../../../node_modules/typescript/bin/tsc')
   const flags =
     '--ignoreConfig --strict --noImplicitOverride --noEmit --skipLibCheck --target es2023 --module nodenext --types node'
-  const files = ['partial-signatures.types.ts', '../durable/step-values.types.ts'].map((name) =>
-    join(import.meta.dirname, name),
-  )
+  const files = [
+    'partial-signatures.types.ts',
+    '../durable/step-values.types.ts',
+    '../app/task-types.types.ts',
+  ].map((name) => join(import.meta.dirname, name))
   const compiled = spawnSync(process.execPath, [compiler, ...flags.split(' '), ...files], {
     encoding: 'utf8',
   })

@@ -5,7 +5,6 @@ import { limitedApp } from '../limits/limited-app.ts'
 
 const minute = 60_000
 const isLeft = ({ msg }) => msg.includes('waits for a newer worker')
-const isOverruled = ({ msg }) => msg.includes('no other worker has taken')
 
 /** The versions of a fleet have the same handler, unless `differs`. The change is then in a function that it calls. */
 async function fleet({ differs = false, appOptions = {}, ...options } = {}) {
@@ -106,7 +105,7 @@ describe.each([false, true])('with differing handlers: %s', (differs) => {
     await pass(14_000)
     expect(ran).toEqual(['hold@2'])
     await pass(6_000)
-    expect([await result.status(), logs.filter(isOverruled).length]).toEqual(['SUCCESS', 1])
+    expect([await result.status(), logs.filter(isLeft).length]).toEqual(['SUCCESS', 1])
   })
 
   it('runs an added step at once', async () => {
@@ -115,7 +114,7 @@ describe.each([false, true])('with differing handlers: %s', (differs) => {
     await call()
     await first.stop()
     await deploy(2, (ctx) => ctx.note('check').then(() => held(ctx)))
-    await pass(5_000)
+    await pass(7_000)
     expect(ran).toEqual(['check@2', 'hold@2', 'release@2'])
   })
 })

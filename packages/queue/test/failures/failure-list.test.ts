@@ -18,7 +18,7 @@ it.each([{}, { signingKeys: [{ id: 'one', secret: 's'.repeat(32) }] }])(
     await pass(500)
     const listed = await failures()
     const error = { type: 'RangeError', message: 'a is broken' }
-    expect(listed).toMatchObject([{ id: parent.id, task: 'job', queue: 'celery', args: "('a',)", error }])
+    expect(listed).toMatchObject([{ id: parent.id, task: 'job', queue: 'celery', args: "['a']", error }])
     expect(await failures({ task: 'finish' })).toEqual([])
     broken.clear()
     const [{ value: retry }] = await Promise.allSettled([listed[0].retry(), listed[0].retry()])
@@ -59,7 +59,7 @@ it('lists each failed call of a reused id, and no attempt that is retried', asyn
     await task.applyAsync({ args: [value], taskId: 'x' })
     await pass(500)
   }
-  expect((await failures()).map(({ args }) => args)).toEqual(['(2,)', '(1,)'])
+  expect((await failures()).map(({ args }) => args)).toEqual(['[2]', '[1]'])
 })
 
 it('retries every page once, although the retries fail again', async () => {

@@ -48,7 +48,7 @@ test.each(Object.keys(servers))(
     expect(await until(delayed, 'waiting')).toMatchObject({ queue, eta: expect.any(Number) })
     expect(await until(delayed, 'succeeded')).toMatchObject({ queue, result: '0.5' })
     expect(await until(failed, 'failed')).toMatchObject({
-      args: '(0,)',
+      args: '[0]',
       message: { headers: { id: failed.id } },
     })
     expect([total('invert', 'succeeded'), total('invert', 'failed')]).toEqual([1, 1])

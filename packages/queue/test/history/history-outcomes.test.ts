@@ -17,7 +17,7 @@ test('a call is recorded when it is sent and when it succeeds', async () => {
   const add = app.task('add', z.tuple([z.number(), z.number()]), ([x, y]) => x + y)
   const call = await add.applyAsync({ args: [2, 3], expires: 60 })
   const at = clock.now()
-  const shown = { name: 'add', queue: 'celery', retries: 0, root_id: call.id, args: '(2, 3)', kwargs: '{}' }
+  const shown = { name: 'add', queue: 'celery', retries: 0, root_id: call.id, args: '[2, 3]', kwargs: '{}' }
   expect(await until(call, 'waiting')).toMatchObject({ ...shown, sent_at: at, expires: at + 60_000 })
   const worker = await startWorker()
   const record = await until(call, 'succeeded')
@@ -310,7 +310,7 @@ test.each([[true], [{ sample: -1 }], [{ sample: 0.5 }], [{ redact: 'card' }], [{
 )
 
 test('metrics count tasks by name, and all unknown names as one', async () => {
-  const { app, broker, clock } = await servedApp()
+  const { app, broker, clock } = await servedApp({ waitForNewerWorker: 0 })
   const add = app.task('add', none, () => 1)
   const metrics = createMetrics({ processMetrics: false })
   await add.applyAsync({ countdown: 2 })

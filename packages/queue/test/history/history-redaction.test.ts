@@ -32,8 +32,8 @@ test('secret-looking values are masked in display text, and the message is kept 
     'failed',
   )
   expect(shown).toMatchObject({
-    args: "('***',)",
-    kwargs: "{'more': {'X-Api-Key': '***', 'max_tokens': 5, 'url': 'postgres://ann:***@db/shop'}}",
+    args: "['***']",
+    kwargs: "{ more: { 'X-Api-Key': '***', max_tokens: 5, url: 'postgres://ann:***@db/shop' } }",
   })
   expect(JSON.stringify(shown)).not.toMatch(/hunter2|3y|:pw@/)
   expect(Buffer.from(message.body, 'base64').toString()).toContain('hunter2')
@@ -48,7 +48,7 @@ test("passwords inside texts and the worker's own secrets are masked in display 
     args: ['postgres://db/x?user=u&password=hunter2', 'Uid=u;Pwd=hunter2'],
   })
   const { message: _, ...shown } = await until(call, 'failed')
-  expect(shown.args).toBe("('postgres://db/x?user=u&password=***', 'Uid=u;Pwd=***')")
+  expect(shown.args).toBe("['postgres://db/x?user=u&password=***', 'Uid=u;Pwd=***']")
   expect(JSON.stringify(shown)).not.toMatch(/hunter2|w0rker-own-key/)
 })
 
@@ -59,7 +59,7 @@ test("a task's history takes precedence, but the lists of redact add up", async 
   })
   const task = app.task('task', anything, () => null, { history: { sample: 'all', redact: ['c'] } })
   const { args } = await until(await task.delay({ a: 1, b: 2, c: 3, d: 4 }), 'waiting')
-  expect(args).toBe("({'a': '***', 'b': '***', 'c': '***', 'd': 4},)")
+  expect(args).toBe("[{ a: '***', b: '***', c: '***', d: 4 }]")
 })
 
 test('a redacted value reaches the queue in no form, wherever it is and whatever repeats it', async () => {
@@ -88,8 +88,8 @@ test('a redacted value reaches the queue in no form, wherever it is and whatever
   expect(await until(await pay.delay({ cash: 5 }), 'failed')).toMatchObject({ message: {} })
   const echoed = await echo.delay(card, `for ${card}`)
   expect(await until(echoed, 'succeeded')).toMatchObject({
-    args: "('***', 'for ***')",
-    result: "{'text': 'paid by ***'}",
+    args: "['***', 'for ***']",
+    result: "{ text: 'paid by ***' }",
   })
   await app.stop()
   await until(echoed, 'waiting')
@@ -108,7 +108,7 @@ test('a sensitive task shows no value, whether it is called from Python, by name
   await stranger.stop()
   const hidden = { args: '(...)', kwargs: '{...}', message_omitted: 'redacted' }
   const record = await until({ id: 'python' }, 'failed')
-  expect(record).toMatchObject({ ...hidden, exception_type: 'Exception', exception_message: '***' })
+  expect(record).toMatchObject({ ...hidden, exception_type: 'Error', exception_message: '***' })
   expect(record.traceback).toContain('history-redaction.test.ts')
   expect(await until({ id: 'revoked' }, 'revoked')).toMatchObject(hidden)
   await Promise.all([until(byName, 'waiting'), until(byName, 'failed')])
@@ -137,7 +137,7 @@ test("a Python caller's own argsrepr hides the arguments, and Celery's usual one
   })
   expect(await until({ id: 'usual' }, 'failed')).toMatchObject({ message: {} })
   const withUrl = await app.sendTask('pay', [new URL('https://shop.example/')])
-  expect(await until(withUrl, 'failed')).toMatchObject({ args: "('https://shop.example/',)", message: {} })
+  expect(await until(withUrl, 'failed')).toMatchObject({ args: "['https://shop.example/']", message: {} })
   expect(heard.text).not.toContain(card)
 })
 
@@ -188,7 +188,7 @@ test('huge arguments and errors are cut, and NUL is replaced', async () => {
   const record = await until(call, 'failed')
   expect(record).toMatchObject({
     message_omitted: 'too_large',
-    args: expect.stringMatching(/^\('a\ufffdb+\.\.\.',\)$/),
+    args: expect.stringMatching(/^\['a\ufffdb+\.\.\.'\]$/),
   })
   expect(record.traceback).toMatch(/^Error: a\ufffdb[^]*history-redaction\.test\.ts/)
   expect(heard.text.length).toBeLessThan(2 * historyLimits.traceback)
@@ -219,5 +219,5 @@ test('a result that cannot be serialized does not harm its task', async () => {
   const resultOf = async (name, value) =>
     (await until(await app.task(name, anything, () => value).delay(), 'succeeded')).result
   const results = await Promise.all([resultOf('cyclic', cyclic), resultOf('throwing', throwing)])
-  expect(results).toEqual([expect.stringMatching(/^\{'user': 'ann', 'self': \{'user'/), '<unreadable>'])
+  expect(results).toEqual([expect.stringMatching(/^\{ user: 'ann', self: \{ user/), '<unreadable>'])
 })

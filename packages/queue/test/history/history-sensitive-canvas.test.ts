@@ -30,7 +30,7 @@ test('the body of a chord is sensitive if one member is, whichever member ends l
 test('the body of a chord without a sensitive member stays visible', async () => {
   const { app, echo, until } = await sensitiveApp()
   const call = await app.apply(chord([echo.s('a')], echo.s()))
-  expect(await until(call, 'succeeded')).toMatchObject({ args: "([['a']],)" })
+  expect(await until(call, 'succeeded')).toMatchObject({ args: "[[['a']]]" })
 })
 
 test('the task that replaces a sensitive one is sensitive', async () => {

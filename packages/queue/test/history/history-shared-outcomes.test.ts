@@ -53,7 +53,7 @@ test.each([
   await startWorker()
   const { results } = await app.apply(chain(pay.s({ card }), echo.s(), group(last.s(), last.si('own'))))
   expect(await until(results[0], 'failed')).toMatchObject({ args: '(...)', message_omitted: 'redacted' })
-  expect(await until(results[1], 'failed')).toMatchObject({ args: "('own',)" })
+  expect(await until(results[1], 'failed')).toMatchObject({ args: "['own']" })
   expect(heard.text).not.toContain('4111')
 })
 
@@ -63,7 +63,7 @@ test('a step after a harmless result of a redacted task stays visible', async ()
   const last = app.task('last', anything, fail)
   await startWorker()
   const call = await app.apply(chain(pay.s({ card }), last.s()))
-  expect(await until(call, 'failed')).toMatchObject({ args: "('paid',)", message: {} })
+  expect(await until(call, 'failed')).toMatchObject({ args: "['paid']", message: {} })
 })
 
 test('the stored end of a redelivered call is not shown, because other arguments may have produced it', async () => {
@@ -113,7 +113,7 @@ test('calls from DAGs, schedules and notifications are not taken for sensitive o
     encodeTaskCall(newCall('notice', 'load', [notice], {}), route, codec, 0),
   ])
   for (const id of ['operator', 'scheduled'])
-    expect(await until({ id }, 'failed')).toMatchObject({ kwargs: "{'day': 'monday'}", message: {} })
+    expect(await until({ id }, 'failed')).toMatchObject({ kwargs: "{ day: 'monday' }", message: {} })
   expect(await until({ id: 'notice' }, 'failed')).toMatchObject({ message: {} })
   expect(await until({ id: 'lookalike' }, 'failed')).toMatchObject({ kwargs: '{...}' })
 })

@@ -36,6 +36,6 @@ export async function listenToHistory(broker, prefix = '') {
 }
 
 export async function recordedApp(options = {}) {
-  const served = await servedApp(options)
+  const served = await servedApp({ waitForNewerWorker: 0, ...options })
   return { ...served, ...(await listenToHistory(served.broker)) }
 }

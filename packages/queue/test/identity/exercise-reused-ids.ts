@@ -31,7 +31,10 @@ export async function exerciseReusedIds(app, start: () => Promise<unknown>, hasC
     expect(await get(app.apply(chord([say.si('a')], last('body'))))).toBe('body')
     expect([await get(call('fan out')), await get(call('fan out'))]).toEqual(['joined', 'joined'])
   }
-  expect(await get(app.result('x'))).toBe('first')
+  const newest = await call('newest')
+  // Only a shared backend can be cleared before the call is sent.
+  if (!hasChords) await get(newest)
+  expect([await get(app.result('x')), await get(first)]).toEqual(['newest', 'first'])
 
   const overwritten = await call('fail', 'y')
   await expect(get(overwritten)).rejects.toThrow('failed as told')
@@ -41,4 +44,5 @@ export async function exerciseReusedIds(app, start: () => Promise<unknown>, hasC
 
   const together = await app.applyMany(['a', 'b', 'c'].map((text) => say.si(text).set({ taskId: 'z' })))
   expect(await Promise.all(together.map(get))).toEqual(['a', 'b', 'c'])
+  await expect.poll(() => get(app.result('z'))).toBe('c')
 }

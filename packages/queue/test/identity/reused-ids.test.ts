@@ -1,5 +1,4 @@
 import { callKeyOf, readIdentity } from '@celeriac/celery'
-import { createLogger } from '@celeriac/runtime'
 import { chain } from '@celeriac/tasks'
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
@@ -20,7 +19,7 @@ async function setUp(options = {}) {
   return { ...setup, ended, job: setup.app.task('job', z.tuple([z.int()]), handler, options) }
 }
 
-test('each handle reports its own call, and the id keeps its first success', async () => {
+test('each handle reports its own call, and the id shows the newest', async () => {
   const { app } = notingApp({ broker: 'redis://unused.invalid' })
   await exerciseReusedIds(app, async () => {
     const queue = await createTestQueue(app)
@@ -69,26 +68,18 @@ test.each([
   },
 )
 
-test('a wait that an older worker would never end names the cause, in its timeout and in one warning', async () => {
-  const lines: string[] = []
-  const destination = { write: (line: string) => void lines.push(line) }
-  const { app, pass, startWorker } = await limitedApp({
-    logger: createLogger({ service: 'worker', level: 'warn', destination }),
-  })
-  const echo = app.task('echo', z.tuple([z.int()]), ([n]) => n)
+test('an id is free for its new call, which a Python worker needs, and an older call that ends later does not take it', async () => {
+  const { app, job, pass, startWorker } = await setUp()
   await startWorker()
-  await echo.applyAsync({ args: [1], taskId: 'x' })
+  const call = (seconds: number) => job.applyAsync({ args: [seconds], taskId: 'x' })
+  await call(0)
   await pass(500)
-  const later = await echo.applyAsync({ args: [2], taskId: 'x', countdown: 60 })
-  const fresh = await echo.applyAsync({ args: [3], taskId: 'y', countdown: 60 })
-  await expect(later.get({ timeout: 0.01 })).rejects.toThrow(/id x holds another call's success.*Python/)
-  await expect(fresh.get({ timeout: 0.01 })).rejects.toThrow(/in 0.01 s$/)
-  const waits = Promise.all([later.get(), later.get()])
-  await pass(31_000, 1_000)
-  await expect.poll(() => lines.join()).toContain('still waiting')
-  await pass(60_000, 1_000)
-  expect(await waits).toEqual([2, 2])
-  expect(lines).toHaveLength(1)
+  const slow = await call(5)
+  expect(await app.result('x').meta()).toBeNull()
+  await pass(500)
+  await call(1)
+  await pass(6_000)
+  expect([await app.result('x').result(), await slow.result()]).toEqual([1, 5])
 })
 
 test.each([

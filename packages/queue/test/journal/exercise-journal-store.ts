@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { archiveEvent, findArchived, sweepEvents } from '../../src/durable/event-archive.ts'
 
 const hourMs = 3_600_000
 const entry = (name, value = name) => ({ name, value })
@@ -18,6 +19,38 @@ export function exerciseJournalStore(name, open) {
     beforeAll(async () => {
       server = await open()
       return () => server.close()
+    })
+
+    it('keeps an expired event for as long as an older call waits', async () => {
+      const { store, write } = await setup()
+      const daysAgo = (days) => Date.now() - days * 24 * hourMs
+      // The store's clock cannot be moved, so its entries are made to look a day old.
+      const age = (contents) => ({
+        ...contents,
+        entries: contents.entries.map((each) => ({ ...each, at: daysAgo(1) })),
+      })
+      const aged = {
+        findJournals: (prefix) => store.findJournals(prefix),
+        findWaits: (...given) => store.findWaits(...given),
+        readJournals: async (keys) => (await store.readJournals(keys)).map(age),
+      }
+      const journal = {
+        open: async () => aged,
+        read: async (key) => (await store.readJournals([key]))[0],
+        write: async (given) => (await store.writeJournals([given]))[0],
+      }
+      const headers = { id: 'a', celeriac_call: `${daysAgo(40)} - a` }
+      const message = JSON.stringify({ message: JSON.stringify({ headers, body: '' }) })
+      await write('open', 'call:a')
+      await write('release', 'call:a', { wait: aWait({ message }) })
+      await archiveEvent(journal, 'needed', { text: '1', at: daysAgo(39) })
+      await archiveEvent(journal, 'needless', { text: '2', at: daysAgo(50) })
+
+      await sweepEvents(journal)
+
+      expect(await findArchived(journal, 'needed', daysAgo(40))).toMatchObject({ text: '1' })
+      expect(await findArchived(journal, 'needed', daysAgo(1))).toBeUndefined()
+      expect(await findArchived(journal, 'needless', 0)).toBeUndefined()
     })
 
     async function setup() {

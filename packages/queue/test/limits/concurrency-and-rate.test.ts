@@ -119,7 +119,7 @@ describe('a concurrency limit', () => {
   })
 
   it('fails a call whose key cannot be made, and a map that would bypass the limit', async () => {
-    const { app, startWorker, pass } = await limitedApp()
+    const { app, startWorker, pass } = await limitedApp({ waitForNewerWorker: 0 })
     const task = app.task('job', keyed, () => 'ran', { concurrency: { max: 1, key: () => undefined } })
     await startWorker()
     const results = [

@@ -107,15 +107,18 @@ describe('the retry of a failed debounced call', () => {
   it.each([
     ['large', {}, 'x'.repeat(2_000)],
     ['private', { sensitive: true }, 'secret'],
-  ])('gets null and a warning once a %s result is deleted', async (_, options, value) => {
-    const { ran, call, fail, retry, skip, logs } = await setUp({ ...debounce, ...options }, () => value)
+  ])('fails without running once a %s result is deleted', async (_, options, value) => {
+    const { ran, call, fail, retry, skip } = await setUp({ ...debounce, ...options }, () => value)
     await fail(1)
     await call(2)
     expect(await (await retry(1)).result()).toBe(value)
     await skip(dayMs)
     const result = await retry(1)
-    expect([await result.status(), await result.result(), ran]).toEqual(['SUCCESS', null, [2]])
-    expect(logs.filter(({ msg }) => msg.includes('no longer kept'))).toHaveLength(1)
+    expect([await result.status(), (await result.result()).name, ran]).toEqual([
+      'FAILURE',
+      'ResultNotKept',
+      [2],
+    ])
   })
 
   it('does not run after a newer call that has replaced itself', async () => {
@@ -123,7 +126,7 @@ describe('the retry of a failed debounced call', () => {
     const next = app.task('next', z.tuple([]), () => null)
     await fail(1)
     await call(2)
-    expect([await (await retry(1)).status(), ran]).toEqual(['SUCCESS', [2]])
+    expect([await (await retry(1)).status(), ran]).toEqual(['FAILURE', [2]])
   })
 
   it('runs if its key has had no failure, because such a key keeps nothing', async () => {

@@ -333,7 +333,7 @@ describe('a debounced task', () => {
 
   it.each([
     ['the same process', 'web1', '', [2]],
-    ['another process', 'web2', '', [2, 1]],
+    ['another process', 'web2', '', [2]],
     ['a transaction', 'web1', '+', [2, 1]],
   ])('runs an older call from %s only if its order is in doubt', async (_, origin, mark, runs) => {
     const { sendUnstamped, clock, ran, pass } = await setUp(debounce)

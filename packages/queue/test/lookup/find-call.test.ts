@@ -67,9 +67,7 @@ it.each([{}, { tags }])(
       expect(await app.findCall('x')).toMatchObject({ state: 'delayed', input: { team } })
       await pass(2_500)
       const call = await app.findCall('x')
-      if (team === 'c' && !('tags' in options))
-        expect(call).toMatchObject({ state: 'failed', isCertain: false })
-      else expect([call.state, call.input ?? { team }]).toEqual([state, { team }])
+      expect([call.state, call.input ?? { team }]).toEqual([state, { team }])
     }
     for (const team of ['d', 'e'])
       await task.applyAsync({ kwargs: { team }, taskId: 'x', countdown: 9, replace: true })
@@ -148,7 +146,7 @@ it('finds failures by tag, with all their arguments, also if the schema refuses 
   const input = { ids: Array.from({ length: 700 }, () => crypto.randomUUID()), team: 'a', at: new Date(5) }
   await task.delay(input)
   await sendUnstamped('sync', [[], 'b'])
-  await pass(100)
+  await pass(620_000, 20_000)
   expect(await listFailures(app, { tag: 'team:a' })).toMatchObject([{ input, tags: ['team:a'] }])
   expect(await listFailures(app, { tag: 'team:b' })).toMatchObject([{ input: { ids: [], team: 'b' } }])
   expect(await listFailures(app, { tag: 'team' })).toEqual([])

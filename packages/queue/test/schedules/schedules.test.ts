@@ -257,9 +257,9 @@ describe('a schedule in the test kit', () => {
     expect((await queue.advance(60)).map(({ name }) => name).toSorted()).toEqual(['late', 'tick'])
   })
 
-  it('says how to turn it off when it uses up the attempts', async () => {
+  it('does not use up the attempts of a drive', async () => {
     const { queue } = await setUp({ every: 5 }, { maxAttempts: 3 })
-    await expect(queue.advance(86_400)).rejects.toThrow(/schedule of tick.*schedules: false/)
+    expect((await queue.advance(60)).length).toBeGreaterThan(10)
   })
 
   it('can be turned off', async () => {

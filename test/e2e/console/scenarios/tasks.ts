@@ -137,7 +137,7 @@ export async function followDurableCall(scene: Scene): Promise<void> {
   const row = (name: string): Locator => steps.getByRole('row').filter({ hasText: name })
   await see(row('form:42'), 'Times out')
   await see(row('coupon:42'), 'timed out')
-  await see(row('create'), `{'name': '${markup}', 'password': '***'}`)
+  await see(row('create'), `{ name: '${markup}', password: '***' }`)
   expect(await console.findings()).toEqual([])
 
   await page.getByRole('link', { name: markup }).click()

@@ -31,6 +31,8 @@ export const app = new Celeriac({
   broker: environment.TEST_BROKER,
   backend: environment.TEST_BACKEND,
   resultExtended: true,
+  // Celery's tests expect wrong arguments to fail at once.
+  waitForNewerWorker: 0,
   taskDefaults: { acksLate: false },
   controlCommands: {
     pidbox_reset_error: () => {

@@ -25,6 +25,8 @@ export const app = new Celeriac({
   backend,
   prefix,
   delayQueueType: 'classic',
+  // The tests compare the errors of unknown tasks and wrong arguments with Celery's.
+  waitForNewerWorker: 0,
   queues: broker.startsWith('amqp') ? [{ name: `${prefix}urgent`, maxPriority: 10 }] : [],
   accept: ['json', 'msgpack', 'yaml'],
   ...(/^(redis|sentinel)/.test(backend) ? { keyPrefix } : {}),

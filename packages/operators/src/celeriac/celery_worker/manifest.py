@@ -5,6 +5,7 @@ import json
 import math
 import ssl
 from collections.abc import Iterator
+from inspect import Parameter
 from typing import Any
 from urllib.parse import urlencode
 
@@ -57,6 +58,7 @@ def describe_worker(worker: Any, beat: Beat | None) -> Frame:
         "max_tasks": worker.max_tasks_per_child or None,
         "max_kib": worker.max_memory_per_child or None,
         "start_timeout": conf.worker_proc_alive_timeout,
+        "wait_for_newer_worker": conf.get("celeriac_wait_for_newer_worker"),
         "sends_events": bool(worker.task_events),
         "history": _describe_history(worker.celeriac_policies.undeclared),
         "tasks": [_describe_task(task, worker) for task in app.tasks.values()],
@@ -74,6 +76,7 @@ def _describe_task(task: Any, worker: Any) -> Frame:
     return {
         "name": task.name,
         "parameters": policy.parameter_names,
+        **_describe_arguments(task),
         # Node.js can then name a value that is no JSON, such as a function.
         "celeriac": json.loads(json.dumps(option, default=repr), parse_constant=str),
         "defaults": dict(_list_defaults(task)) if option else {},
@@ -88,6 +91,20 @@ def _describe_task(task: Any, worker: Any) -> Frame:
             "sensitive": policy.is_sensitive,
             "history": policy.is_recorded and _describe_history(policy),
         },
+    }
+
+
+def _describe_arguments(task: Any) -> Frame:
+    """Celery's callers check arguments against `__header__`, unless the task has `typing=False`."""
+    header = getattr(task, "__header__", None)
+    if header is None or not task.typing:
+        return {"keywords": None, "most_args": None}
+    parameters = read_signature(header).parameters.values()
+    kinds = [each.kind for each in parameters]
+    positional = kinds.count(Parameter.POSITIONAL_ONLY) + kinds.count(Parameter.POSITIONAL_OR_KEYWORD)
+    return {
+        "keywords": None if Parameter.VAR_KEYWORD in kinds else [each.name for each in parameters],
+        "most_args": None if Parameter.VAR_POSITIONAL in kinds else positional,
     }
 
 

@@ -1,5 +1,5 @@
 /**
- * Reads arguments back from the text that Celery's `saferepr` made of them. That text is not Python source: long strings and
+ * Reads arguments back from the text that Celery's `saferepr` or `javascriptRepr` made of them. That text is not source code: long strings and
  * deep containers are cut with `...`, and quotes are escaped but backslashes are not. Anything ambiguous is refused.
  */
 import { isTaskObject, type TaskObject, type TaskValue } from '@celeriac/celery'
@@ -7,9 +7,10 @@ import { maskedValue } from '@celeriac/core'
 import { parseExactJson } from './exact-json.ts'
 
 /** `\'` before a delimiter could also be a backslash that ends the string. */
-const string = String.raw`'(?:[^'\\]|\\'(?![,:)\]}]))*'`
+const string = String.raw`'(?:[^'\\]|\\'(?![,:)\]}]| \}))*'`
+const bareKey = String.raw`(?<=[{,] )[A-Za-z_$][\w$]*(?=: )`
 const token = new RegExp(
-  String.raw`${string}|-?\d+(?:\.\d+)?(?:e[+-]\d+)?|None|True|False|,\)|[()[\]{},: ]`,
+  String.raw`${string}|${bareKey}|-?\d+(?:n|(?:\.\d+)?(?:e[+-]\d+)?)|None|True|False|null|true|false|,\)|[()[\]{},: ]`,
   'gy',
 )
 const asJson: Readonly<Record<string, string>> = {
@@ -35,9 +36,12 @@ function parseRepr(text: string): TaskValue | undefined {
   if (text.includes(maskedValue) || text.includes('\ufffd')) return undefined
   const tokens = text.match(token) ?? []
   if (tokens.join('') !== text || tokens.some((each) => each.endsWith("...'"))) return undefined
-  const json = tokens.map((each) =>
-    each.startsWith("'") ? JSON.stringify(each.slice(1, -1).replaceAll("\\'", "'")) : (asJson[each] ?? each),
-  )
+  const isJavaScript = tokens.some((each, index) => each === '{' && tokens[index + 1] === ' ')
+  const json = tokens.map((each, index) => {
+    if (each.startsWith("'")) return JSON.stringify(each.slice(1, -1).replaceAll("\\'", "'"))
+    if (isJavaScript && tokens[index + 1] === ':' && /^[A-Za-z_$]/.test(each)) return JSON.stringify(each)
+    return asJson[each] ?? each.replace(/(?<=\d)n$/, '')
+  })
   // Sets and keys other than strings are not JSON. The parser below would accept a number as a key.
   if (json.some((each, index) => each === ':' && json[index - 1]?.startsWith('"') !== true)) return undefined
   try {

@@ -20,6 +20,7 @@ import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallD
 import { derivedId } from '@celeriac/runtime'
 import type { Resending } from '../../revocation/call-time.ts'
 import { answersStep } from '../answers-step.ts'
+import { checkedHeader } from '../../app/unknown-keys.ts'
 import { causesHeader, journalHeader, laneHeader, resumesHeader, callKeyHeader } from '../failure-headers.ts'
 import { isPresumed, unfinishedStates } from './call-states.ts'
 import { hasNewArguments, readArguments } from './given-arguments.ts'
@@ -188,7 +189,11 @@ function reuse(
   if (!isVerified(stored, signer)) return 'signed'
   // Protocol 1 has the id in its body.
   if (!('task' in stored.headers)) return 'unreadable'
-  const ownHeaders = Object.keys(stored.headers).filter((name) => name.startsWith('celeriac_'))
+  // New arguments have not been checked by a caller.
+  const keptCheck = hasNewArguments(options) ? null : checkedHeader
+  const ownHeaders = Object.keys(stored.headers).filter(
+    (name) => name.startsWith('celeriac_') && name !== keptCheck,
+  )
   const headers = without(headersSentAgain(stored.headers), ...oldCallHeaders, ...ownHeaders) as JsonObject
   const unchanged: Content = {
     headers,

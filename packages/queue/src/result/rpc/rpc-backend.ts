@@ -11,7 +11,7 @@ import {
   type OutgoingMessage,
 } from '@celeriac/core'
 import { newId, type Logger } from '@celeriac/runtime'
-import { copyMeta, displaces, needsCopy } from '../own-results.ts'
+import { copyMeta, displaces, isOutdated, needsCopy } from '../own-results.ts'
 import { type ChordProgress, type ResultBackend, type StoredResult, unsupported } from '../result-backend.ts'
 import { resultExpiresMs, type ResultRetention } from '../retention.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
@@ -155,8 +155,12 @@ export class RpcBackend implements ResultBackend {
       // A worker cannot see what has arrived here, so the copies of calls that share an id are made on arrival.
       const known = this.#arrived.get(meta.task_id) ?? undefined
       if (displaces(meta, known)) this.#arrived.delete(meta.task_id)
-      for (const each of needsCopy(meta, known) ? [meta, copyMeta(meta)] : [meta])
-        if (this.#arrived.put(each, body.byteLength)) this.#watchers.tell(each)
+      const states = isOutdated(meta, known)
+        ? [copyMeta(meta)]
+        : needsCopy(meta)
+          ? [copyMeta(meta), meta]
+          : [meta]
+      for (const each of states) if (this.#arrived.put(each, body.byteLength)) this.#watchers.tell(each)
     } catch (error) {
       this.#options.logger?.warn({ err: messageOf(error) }, 'a message in the reply queue is not a result')
     }

@@ -42,9 +42,11 @@ export type HandlerOutcome =
   | { readonly kind: 'ignored' }
   | { readonly kind: 'rejected'; readonly requeue: boolean; readonly failure: TaskFailure }
 
-const defaultMaxRetries = 3
+export const defaultMaxRetries = 3
 const defaultRetryDelayS = 180
 const defaultBackoffMaxS = 600
+const notRetriedAdvice =
+  'The call was not retried, because maxRetries only limits retries. Set retryBackoff to retry every error, or retryFor to choose the errors.'
 
 export const failureOf = (thrown: unknown): TaskFailure => ({
   exception: encodeException(thrown),
@@ -130,7 +132,11 @@ function classifyThrown(thrown: unknown, task: RegisteredTask, context: TaskCont
   const mark = cause instanceof Error && retriedMark in cause ? cause[retriedMark] : undefined
   if ((mark ?? task.options.retryFor?.(cause)) === true)
     return retried({ cause, ...backoffOf(task.options, request.retries) }, task, request.retries)
-  return { kind: 'failed', failure: failureOf(cause) }
+  const failure = failureOf(cause)
+  const { maxRetries = 0, retryFor } = task.options
+  if (maxRetries === 0 || retryFor !== undefined || mark !== undefined) return { kind: 'failed', failure }
+  const traceback = [failure.traceback, notRetriedAdvice].filter(Boolean).join('\n')
+  return { kind: 'failed', failure: { ...failure, traceback } }
 }
 
 const isAbortError = (thrown: unknown): boolean => thrown instanceof Error && thrown.name === 'AbortError'

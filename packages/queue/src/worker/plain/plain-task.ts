@@ -38,6 +38,10 @@ export class PlainTask extends ReceivedTask {
   mergedWith: string | null = null
   /** Its durable handler has not started, so its failure is no answer for its duplicates. */
   isRefused = false
+  /** This worker does not know its task, or does not accept its arguments. */
+  isUnfit = false
+  /** No newer worker has come for it, so its message is parked when it has failed. */
+  isParked = false
   /** Its outcome comes from another run, and may repeat secrets that its own arguments do not hold. */
   hasPrivateOutcome = false
   /** A delayed copy was sent in its place. That copy can arrive before the broker has confirmed it. */

@@ -25,7 +25,16 @@ import type { TaskEvents } from '../node/task-events.ts'
 import type { JobEnd, JobHost, TaskPool } from '../pool/task-pool.ts'
 import { failureOf } from './handler-outcome.ts'
 import type { TaskOutcome } from './metrics.ts'
-import { mayNeedNewerWorker, waitForNewerWorker } from './newer-worker.ts'
+import {
+  hasWaitedInVain,
+  isArgumentsFailure,
+  isUnfitToStart,
+  isUnknownTask,
+  mayNeedNewerWorker,
+  mayStillWait,
+  parkUnfit,
+  waitForNewerWorker,
+} from './newer-worker.ts'
 import type { PlainTask } from './plain-task.ts'
 import { runFailureHook } from './settling/failure-hook.ts'
 import { settleInPython } from './settling/settle-in-python.ts'
@@ -114,6 +123,8 @@ export class TaskRun implements JobHost {
   /** Runs the handler and settles the task. Never rejects. */
   run(pool: TaskPool, limits: TimeLimits): void | Promise<void> {
     const received = this.#received
+    received.isUnfit = isUnfitToStart(received, this.#deps)
+    if (this.#waitsForNewerWorker) return this.#onExecuted({ kind: 'waiting' }, limits)
     this.#deps.history.noteStarted(received)
     const onStarted = (pid: number): void => this.#onStarted(pid, limits)
     const job = {
@@ -137,6 +148,9 @@ export class TaskRun implements JobHost {
   settle(end: TaskEnd, limitS: number | null = null): Promise<void> {
     const { settler } = this.#deps.app
     const run = { pid: this.#pid, durationMs: this.#durationMs, limitS }
+    if (settler !== undefined && isUnknownTask(end))
+      this.#received.isUnfit = settler.accepts(this.#received.deliveries[0])
+    if (this.#waitsForNewerWorker) return this.#returnUnfit(end)
     if (settler !== undefined) return settleInPython(end, this.#received, run, settler, this.#deps)
     return this.#tracer === null ? this.#settle(end, limitS) : this.#traced(() => this.#settle(end, limitS))
   }
@@ -150,10 +164,10 @@ export class TaskRun implements JobHost {
       this.#deps.revoked.findCovering(received.id, received.deliveries)?.isReplaced === true
     )
       return this.#discardReplaced(steps)
-    if (this.#deps.app.waitForNewerWorkerMs !== undefined && mayNeedNewerWorker(received, end)) {
-      const acknowledgement = await waitForNewerWorker(received, this.#deps)
-      if (acknowledgement !== null)
-        return this.#finish({ outcome: 'returned', steps: [], acknowledgement }, end)
+    if (isUnknownTask(end) || isArgumentsFailure(end)) {
+      received.isUnfit = await mayNeedNewerWorker(received, end)
+      if (this.#waitsForNewerWorker) return this.#returnUnfit(end)
+      received.isParked = hasWaitedInVain(received)
     }
     try {
       try {
@@ -181,6 +195,7 @@ export class TaskRun implements JobHost {
       if (settlement.outcome === 'returned') await this.#deps.returnUncounted(received)
       if (end.kind === 'lost' && received.isQuarantined && settlement.outcome === 'failed')
         await this.#deps.park(received)
+      if (received.isParked) await parkUnfit(received, this.#deps)
       this.#finish(settlement, end)
     } catch (err) {
       // When the worker ends, the next one gets the task. Another run would only repeat a fault that nobody has foreseen.
@@ -197,6 +212,15 @@ export class TaskRun implements JobHost {
       this.#span?.end({ error: isReturned ? undefined : errorTypeOf(err) })
       this.#deps.onEnded(received, last.outcome)
     }
+  }
+
+  get #waitsForNewerWorker(): boolean {
+    return this.#received.isUnfit && mayStillWait(this.#received, this.#deps)
+  }
+
+  async #returnUnfit(end: TaskEnd): Promise<void> {
+    const acknowledgement = await waitForNewerWorker(this.#received, this.#deps)
+    this.#finish({ outcome: 'returned', steps: [], acknowledgement }, end)
   }
 
   async #runHook({ outcome, failure }: Omit<Settlement, 'steps'>, end?: TaskEnd): Promise<void> {
@@ -363,7 +387,7 @@ export class TaskRun implements JobHost {
     })
     if (events.isEnabled) this.#sendEvent({ ...settlement, failure }, end)
     if (outcome === 'failed' && end.kind === 'refused')
-      this.logger.error('a task is not registered; it is rejected')
+      this.logger.error('a task is not registered; its call has failed')
     else if (outcome === 'failed')
       this.logger.error({ duration_ms: durationMs, ...(failure && failureFields(failure)) }, 'task failed')
     else if (outcome === 'succeeded' && logger.isLevelEnabled('debug'))

@@ -115,6 +115,7 @@ export async function plainSetup(surroundings: Surroundings = inMemory()) {
     (await client.depths([name]))[0]
 
   const appOf = (overrides: Partial<TaskApp> = {}): TaskApp => ({
+    waitForNewerWorkerMs: 0,
     tasks: { find: (name) => tasks.get(name) ?? null, names: () => [...tasks.keys()].toSorted() },
     backend: surroundings.backend(),
     codec,

@@ -21,11 +21,11 @@ export interface TaskOptions {
   readonly acksLate?: boolean
   /** Deliver again when the process of the task was lost, instead of failing it. @default false */
   readonly rejectOnWorkerLost?: boolean
-  /** Retries at most; null: no limit. @default 3 */
+  /** Retries at most; null: no limit. It does not turn retries on. @default 3 */
   readonly maxRetries?: number | null
   /** @default 180 */
   readonly defaultRetryDelay?: number
-  /** Errors that are retried without being asked to. @default none */
+  /** Errors that are retried without being asked to. @default every error with `retryBackoff`, and otherwise none */
   readonly retryFor?: (error: unknown) => boolean
   /** Delay of the first automatic retry, doubled with each further one; false: `defaultRetryDelay`. @default false */
   readonly retryBackoff?: number | false
@@ -50,6 +50,11 @@ export interface TaskOptions {
   readonly deduplicate?: boolean
   /** Gives the handler `ctx.step`, `ctx.sleep`, `ctx.waitFor` and `ctx.call`. @default false */
   readonly durable?: boolean
+  /**
+   * The steps that waiting calls may have recorded under another name: `{ charge: 'pay', reserve: null }` says that `charge`
+   * was renamed and `reserve` removed. `'mail:*': 'send:*'` covers all names with that beginning. @default none
+   */
+  readonly formerSteps?: Readonly<Record<string, string | null>>
   /** Hides the arguments, the result and error messages from the log, monitors, the history and the API. @default false */
   readonly sensitive?: boolean
   /** How its calls are recorded in the task history, or false for not at all. @default the application's */
@@ -59,9 +64,11 @@ export interface TaskOptions {
 /** @internal */
 export interface RegisteredTask {
   /** Tells whether the handler would be called with these arguments. */
-  accepts?(args: readonly TaskValue[], kwargs: TaskObject): boolean
+  accepts?(args: readonly TaskValue[], kwargs: TaskObject, headers?: TaskObject): boolean | Promise<boolean>
   /** Changes with the source of the handler and the shape of the schema, or with the declared limits. */
   fingerprint?(part?: 'limits'): string
+  /** The files that declare a durable task. They and their imports are its version. */
+  readonly declaringFiles?: readonly string[]
   readonly name: string
   readonly options: TaskOptions
   /** Celery's `send_events`. @default true */
@@ -75,7 +82,7 @@ export interface RegisteredTask {
   /** Names the positional arguments, so that the history can redact them. */
   readonly parameterNames?: readonly string[]
   /**
-   * Fits the arguments to the parameters and runs the handler. What does not fit throws a TypeError with Python's text.
+   * Fits the arguments to the parameters and runs the handler. What does not fit throws a TypeError.
    */
   run(args: readonly TaskValue[], kwargs: TaskObject, context: TaskContext): unknown
 }

@@ -37,7 +37,7 @@ export interface TaskApp {
     /** Makes the backend that holds them, which the worker starts and stops. Null: the result backend holds them. */
     readonly createOwnBackend: (() => ResultBackend) | null
   }
-  /** A call that is unknown or invalid here goes back to its queue for this long before it fails. */
+  /** A call that is unknown or invalid here goes back to its queue for this long before it fails. @default 10 minutes */
   readonly waitForNewerWorkerMs?: number
   /** Without this, the worker fires no schedules. */
   readonly schedules?: {
@@ -63,6 +63,8 @@ export interface TaskApp {
   readonly queueDeclarations?: ReadonlyMap<string, Declaration>
   /** Lists the queues that the application names, whose backlog its workers report. */
   readonly listQueues?: () => readonly string[]
+  /** Lists the queues that a worker consumes unless it is given others. */
+  readonly listServedQueues?: () => readonly string[]
   /** Type of the queues that tasks wait in until they are due. @default `quorum` */
   readonly delayQueueType?: QueueSpec['type']
   readonly controlCommands?: ReadonlyMap<string, UserControlCommand>
@@ -73,3 +75,6 @@ export interface TaskApp {
   /** For `inspect conf`; without secrets. */
   readonly conf?: Readonly<Record<string, JsonValue>>
 }
+
+export const findNewerWorkerWaitMs = ({ waitForNewerWorkerMs = 600_000 }: TaskApp): number =>
+  waitForNewerWorkerMs

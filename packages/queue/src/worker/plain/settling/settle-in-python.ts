@@ -2,6 +2,7 @@ import { toTaskError } from '@celeriac/celery'
 import { maskedValue, type JsonObject } from '@celeriac/core'
 import { isSensitiveCall } from '../../../history/shared-outcomes.ts'
 import type { TaskEvents } from '../../node/task-events.ts'
+import { hasWaitedInVain, parkUnfit } from '../newer-worker.ts'
 import type { PlainTask } from '../plain-task.ts'
 import type { TaskEnd } from './settlement.ts'
 import { isUnread, type SettledEnd, type SettledOutcome, type Settler } from './settler.ts'
@@ -27,6 +28,7 @@ export async function settleInPython(
   // Celery would requeue a call that rejects itself or kills its child without a pause, for ever.
   if (acknowledgement === 'requeue' && !task.isWorkerStopping && !task.isAcknowledged)
     await deps.delays.returnRejected(task)
+  if (outcome === 'failed' && hasWaitedInVain(task)) await parkUnfit(task, deps)
   task.acknowledge(acknowledgement)
   for (const [type, fields] of deps.events.isEnabled ? end.events : [])
     deps.events.send(
