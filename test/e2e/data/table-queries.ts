@@ -80,14 +80,13 @@ export function exerciseTableQueries(use: () => Platform): void {
     expect(stderr).toContain('is written as csv')
   })
 
-  test('a replacement warns if it renames the data set', async () => {
+  test('a replacement keeps the name of the data set', async () => {
     const out = join(platform.scratchDir, 'later.csv')
     await cli('datasets', 'download', '7', '-o', out)
     const replace = (...flags) =>
       inProcessCli(platform, 'datasets', 'add', out, '--id', '99', '--replace', ...flags)
-    expect((await replace('--name', 'payments')).stderr).not.toContain('was named')
-    expect((await replace()).stderr).toContain('was named "payments"')
-    expect((await replace()).stderr).not.toContain('was named')
+    await replace('--name', 'replaced-payments')
+    expect((await replace()).stdout).toContain('replaced-payments')
   })
 
   test('an operator with items points to their outputs', async () => {

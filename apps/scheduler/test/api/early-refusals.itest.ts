@@ -7,7 +7,9 @@ import { startApi, token, type Harness } from './api-harness.ts'
 
 let api: Harness
 beforeAll(async () => {
-  api = await startApi({ store: {} as Store })
+  api = await startApi({
+    store: { findNamedDatasets: async () => [], isDatasetWritten: async () => false } as Store,
+  })
 })
 afterAll(() => api.close())
 

@@ -48,6 +48,10 @@ export function PrepareFix({
     found,
     samples.flatMap(({ data }) => data ?? []),
   )
+  const preparesItself =
+    found.target !== null &&
+    found.takes !== 'bins' &&
+    !found.refused.some(({ type }) => type.startsWith('date'))
   const prepare = (): void => {
     const { places } = editor.store.getState()
     editor.change((now) => {
@@ -59,7 +63,11 @@ export function PrepareFix({
   return (
     <Note>
       <Stack>
-        <p>{t('prepare.why', { columns: listNames(found.refused.map(({ name }) => name)) })}</p>
+        <p>
+          {t(preparesItself ? 'prepare.itself' : 'prepare.why', {
+            columns: listNames(found.refused.map(({ name }) => name)),
+          })}
+        </p>
         <Button onPress={prepare}>{t('prepare.fix')}</Button>
         <p>
           {t('prepare.adds', { steps: planned.steps.map(({ algorithm }) => titleOf(algorithm)).join(', ') })}{' '}

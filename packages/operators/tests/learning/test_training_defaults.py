@@ -5,6 +5,8 @@ import pandas as pd
 import pytest
 
 from celeriac import dag, ops
+from celeriac.artifacts import copies
+from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import InvalidInput
 from learning_sets import stored
 from public_tables import load_table
@@ -188,3 +190,15 @@ def test_a_model_of_all_rows_takes_its_drift_reference_from_the_judged_one(works
     deployed = run(workspace, "model_deploy", final.out(), report.out())
     assert deployed.raw["deployment"]["score_histogram"]["source"] == "held_out"
     assert not warnings_of(deployed, report).keys() & {"evaluated_on_training_rows", "leakage"}
+
+
+@pytest.mark.parametrize(("values", "has_copies"), [(4, False), (40, True)])
+def test_only_a_large_table_of_few_distinct_rows_is_judged_by_its_head(workspace, monkeypatch, values, has_copies):
+    monkeypatch.setattr(copies, "SCREENED_FROM", 500)
+    monkeypatch.setattr(copies, "SCREENED_ROWS", 100)
+    rows = pd.DataFrame(np.random.default_rng(0).integers(0, values, (1_500, 5)), columns=list("abcdy"))
+    table = TableArtifact(stored(workspace, pd.concat([rows, rows.tail(500)]) if has_copies else rows)["uri"])
+    compared = copies.ComparedRows([(table, slice(None))], None, "y")
+    if not has_copies:
+        monkeypatch.delattr(copies.ComparedRows, "find_copies")
+    assert (compared.find_inflating_copies() is not None) == has_copies

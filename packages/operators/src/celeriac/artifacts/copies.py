@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Sequence
 from typing import Any
 
@@ -25,6 +26,7 @@ SCREENED_FROM, SCREENED_ROWS = 100_000, 4_200
 ID_SHARE, FEWEST_DISTINCT = 0.98, 50
 # A twin is usually in the other part, so about twice this share of the held-out rows would be known to the model.
 INFLATING_SHARE, LEAST_SEARCHED = 0.025, 0.002
+COARSE_SHARE = 0.1
 
 
 def list_comparable(*tables: TableArtifact) -> list[str]:
@@ -73,6 +75,7 @@ class ComparedRows:
     def __init__(self, parts: Sequence[Part], features: Sequence[str] | None, label: str | None) -> None:
         """All shared columns stand in for `features` that are None, or that the tables do not have yet."""
         self._parts, first = parts, parts[0][0]
+        self._head: pa.Table | None = None  # It stands in for all rows.
         for table, _ in parts:
             if table.rows * len(table.schema) <= GROUP_CELLS:
                 table.read()  # The table keeps its rows, so that its columns are not read one by one.
@@ -118,7 +121,7 @@ class ComparedRows:
 
     def find_inflating_copies(self) -> Array | None:
         """As `find_copies`, but None unless there are enough to move a score, among all rows or those of one label."""
-        if not self.may_repeat() or (keys := self.find_copies(LEAST_SEARCHED)) is None:
+        if self._is_coarse() or not self.may_repeat() or (keys := self.find_copies(LEAST_SEARCHED)) is None:
             return None
         is_copy = np.ones(len(keys), bool)
         is_copy[np.unique(keys, return_index=True)[1]] = False
@@ -127,6 +130,20 @@ class ComparedRows:
             classes = number_keys(self._hash_column(self._label[0]))
             shares += list(np.bincount(classes, is_copy) / np.bincount(classes))
         return keys if max(shares) > INFLATING_SHARE else None
+
+    def _is_coarse(self) -> bool:
+        """Whether the first rows of a large table show that chance repeats much of it. That spares a search of all."""
+        (table, rows), names = self._parts[0], [*self._without_ids, *self._label]
+        is_large = len(self._parts) == 1 and isinstance(rows, slice) and table.rows > 2 * SCREENED_FROM
+        # A column with many values makes most rows differ.
+        if not is_large or not names or max(self._distinct[name] for name in names) > SCREENED_FROM / 10:
+            return False
+        head = copy.copy(self)
+        head._head = next(table.batches(names, SCREENED_FROM))
+        keys = head._hash_rows(names)
+        # The share of rows that are equal by chance grows with their number.
+        expected = (1 - len(np.unique(keys)) / len(keys)) * table.rows / len(keys)
+        return expected >= COARSE_SHARE and not head._repeats_beyond_chance(names, keys, 0)
 
     def _repeats_beyond_chance(self, names: list[str], keys: Array, least_share: float) -> bool:
         """Where rows are equal by chance, many others differ in just one cell. Copies have no such neighbours."""
@@ -154,6 +171,8 @@ class ComparedRows:
         return hash_cells(self._read_column(name))
 
     def _read_column(self, name: str) -> pa.ChunkedArray:
+        if self._head is not None:
+            return decoded(self._head.column(name))
         columns = [(decoded(table.read([name])[0]), rows) for table, rows in self._parts]
         parts = [pa.table({name: each if isinstance(rows, slice) else each.take(rows)}) for each, rows in columns]
         return pa.concat_tables(parts, promote_options="permissive")[0]

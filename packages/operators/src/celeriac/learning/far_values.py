@@ -36,8 +36,9 @@ def find_far_values(table: TableArtifact, names: Sequence[str], handled: Collect
     """Looks at the first rows. A later step treats the `handled` values as missing."""
     kinds = {name: table.schema.field(name).type for name in names}
     names = [name for name, kind in kinds.items() if is_numeric(kind) and not pa.types.is_boolean(kind)][:MOST_COLUMNS]
-    head = next(table.batches(names, HEAD_ROWS), None) if names else None
-    for name in names if head is not None else ():
+    if not names or (head := next(table.batches(names, HEAD_ROWS), None)) is None:
+        return
+    for name in names:
         cells = numbers(head.column(name))
         values, counts = np.unique(cells[np.isfinite(cells)], return_counts=True)
         least = max(FEWEST_REPEATS, LEAST_SHARE * len(cells))
