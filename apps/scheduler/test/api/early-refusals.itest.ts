@@ -8,7 +8,11 @@ import { startApi, token, type Harness } from './api-harness.ts'
 let api: Harness
 beforeAll(async () => {
   api = await startApi({
-    store: { findNamedDatasets: async () => [], isDatasetWritten: async () => false } as Store,
+    store: {
+      findNamedDatasets: async () => [],
+      findDatasets: async () => [],
+      isDatasetWritten: async () => false,
+    } as Store,
   })
 })
 afterAll(() => api.close())
