@@ -14,7 +14,7 @@ import pandas as pd
 from planted_faults import ESTIMATORS, TRAIN
 from public_tables import SET_ASIDE, TABLES, load_table
 
-NAMES = ("credit", "red_wine", "election", "digits", "affairs", "grades", "weather", "co2")
+NAMES = ("credit", "red_wine", "election", "digits", "affairs", "repayments", "weather", "co2")
 # No rule or threshold may be chosen on these.
 NAMES_SET_ASIDE = ("titanic", "diamonds", "temperatures", "housing")
 assert set(NAMES_SET_ASIDE) <= set(SET_ASIDE)

@@ -20,6 +20,11 @@ class Version(NamedTuple):
     objections: list[str]
 
 
+def list_grave_doubts(deployment):
+    doubts = deployment.get("doubts", [])
+    return [each["code"] for each in doubts if each["code"] in HOLDING_DOUBTS and "is_minor" not in each]
+
+
 def deploy(workspace, model, report, *serving):
     """The objections are the worker's findings, and those parts of the registry's rule that the ledger needs."""
     pins = [{"version": n + 1, "uri": each.deployment["model_uri"]} for n, each in enumerate(serving) if each]
@@ -28,9 +33,8 @@ def deploy(workspace, model, report, *serving):
         "deployment"
     ]
     found = [each["message"] for compared in made.get("comparisons", [])[:1] for each in compared["findings"]]
-    found += [
-        each["code"] for each in made.get("doubts", []) if each["code"] in HOLDING_DOUBTS and "is_minor" not in each
-    ]
+    found = [] if pins and list_grave_doubts(serving[0].deployment) else found
+    found += list_grave_doubts(made)
     if pins:
         ours, theirs = (
             {spec["name"] for spec in each["signature"]["inputs"]} for each in (made, serving[0].deployment)

@@ -239,6 +239,13 @@ BEGIN
 				ELSE format('its score rests on a leak (%s)', d ->> 'code')
 			END)
 			FROM jsonb_array_elements(list_grave_doubts(v_new)) d
+			-- Whoever promoted a version despite a leak has said that those columns are known at prediction time.
+			WHERE NOT (d ? 'columns' AND EXISTS (
+				SELECT 1 FROM model_versions v
+				WHERE v.name = p_new.name AND v.version <= v_old.version AND v.deployment ? 'was_held' AND NOT v.deployment ? 'held'
+					AND v.deployment -> 'doubts' @> jsonb_build_array(jsonb_build_object('code', d -> 'code', 'columns', d -> 'columns'))
+					AND v_old.deployment -> 'doubts' @> jsonb_build_array(jsonb_build_object('code', d -> 'code', 'columns', d -> 'columns'))
+			))
 		))) o
 		WHERE NOT coalesce(v_new -> 'silence', '[]') ? (o ->> 'code')
 	));

@@ -188,7 +188,7 @@ describe.each([
       ['election', 'own_code'],
       ['digits', 'import'],
       ['affairs', 'http'],
-      ['grades', 'yaml'],
+      ['repayments', 'yaml'],
       ['weather', 'champion'],
       ['co2', 'sdk'],
     ],

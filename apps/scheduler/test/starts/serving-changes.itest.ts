@@ -163,6 +163,15 @@ test.each([[leak], [{ doubts: [useless] }]])('only a first version serves with %
   expect(await serving(name)).toBe(2)
 })
 
+test('the promotion of a leak accepts its columns for later versions, and no others', async () => {
+  const name = await aModel()
+  const leakIn = (column) => churn(1, { doubts: [{ ...leak.doubts[0], columns: [column] }] })
+  for (const _ of [1, 2]) await deploy(name, leakIn('yesterday'))
+  await promote(name, 2)
+  for (const column of ['yesterday', 'yesterday', 'outcome']) await deploy(name, leakIn(column))
+  expect(await serving(name)).toBe(4)
+})
+
 test('a version that a predict worker cannot load is held, even as the first', async () => {
   const name = await aModel()
   const { warnings } = await deploy(name, cost(10, { load_error: 'cannot be loaded: no module torch' }))

@@ -57,6 +57,7 @@ def object_to(workspace, first, second, **options):
         (change(WEEK, "year", 0), 'the column "year" has become constant'),
         (change(WEEK, "year", 0, 600), 'in the 100 new rows, the column "year" has become constant'),
         (change(WEEK, "y", SHUFFLED, 600), "v1 collapses on the 100 new rows"),
+        (change(WEEK, "y", 0.0), "no_better_than_baseline"),
         (WEEK[:300], "cut short: it lacks 50% of the rows of v1"),
         (WEEK.drop(columns="year"), "it is clearly worse than v1"),
     ],

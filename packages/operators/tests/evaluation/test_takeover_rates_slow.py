@@ -15,7 +15,9 @@ SEEDS = range(*map(int, os.environ.get("LEDGER_SEEDS", "0-4").split("-")))
 
 def play(workspace, name, seed):
     table, serving, follows_spoilt = TABLES[name], None, False
-    options = {"is_regression": table.is_regression, "learner": ("forest", "linear")[(seed + seed // 2) % 2]}
+    # A line cannot follow a season. It would be no better than the baseline, and is rightly held.
+    learner = "forest" if table.kind == "timed" else ("forest", "linear")[(seed + seed // 2) % 2]
+    options = {"is_regression": table.is_regression, "learner": learner}
     for number, week in enumerate(list_weeks(name, seed)):
         try:
             version = deploy_frame(workspace, week.rows, serving, is_timed=table.kind == "timed", **options)

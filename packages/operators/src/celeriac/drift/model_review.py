@@ -8,7 +8,7 @@ from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
 from ..errors import ArtifactNotFound, SoftTimeLimitExceeded
-from ..evaluation.baseline import LEAST_SKILL, USEFUL_AUC
+from ..evaluation.baseline import USEFUL_AUC
 from ..manifests import registry
 from ..preparing.labelled_rows import with_label
 from ..serving.model_preparation import Preparation
@@ -27,6 +27,7 @@ from .input_histograms import MAX_INPUTS
 from .score_histogram import ROWS, Sampler
 
 SHUFFLING_SECONDS = 1.0
+USEFUL_R2 = 0.02
 # These fault the split and not the model. Its score is then no standard for a version with a better split.
 SPLIT_FAULTS = ("split_ignores_time", "evaluated_on_training_rows")
 
@@ -38,7 +39,9 @@ def review_model(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[s
         # The evaluation takes precedence over the folds, because it measures the final model at its threshold.
         doubts = [each for each in doubts if each["code"] != "no_better_than_baseline"]
     doubts += [each for each in _read_doubts(report) if each not in doubts]
-    if _is_useful(model, report):
+    if model.is_regression and _has_one_label(model):  # No evaluation can compare such a model with the baseline.
+        doubts.append({"code": "no_better_than_baseline", "message": "All training rows have the same label."})
+    elif _is_useful(model, report):
         doubts = [each | {"is_minor": True} if each["code"] == "no_better_than_baseline" else each for each in doubts]
     try:
         important = _find_important_columns(ctx, model, report, sampler)
@@ -55,6 +58,12 @@ def review_model(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[s
     return {name: value for name, value in review.items() if value}
 
 
+def _has_one_label(model: ModelArtifact) -> bool:
+    table = read_sidecar(model.sidecar["fitted_on"])
+    label: dict[str, Any] = next((each for each in table["columns"] if each["name"] == model.sidecar.get("target")), {})
+    return table["rows"] > 1 and "min" in label and label["min"] == label.get("max")
+
+
 def _is_useful(model: ModelArtifact, report: dict[str, Any]) -> bool:
     """Whether the model beats every constant that could be served in its place, although its evaluation warns.
 
@@ -67,7 +76,7 @@ def _is_useful(model: ModelArtifact, report: dict[str, Any]) -> bool:
         scored = read_sidecar(report["evaluated"])
         tables, target = (scored, read_sidecar(read_sidecar(scored["model"])["fitted_on"])), model.sidecar["target"]
         held, trained = (next(each["mean"] for each in table["columns"] if each["name"] == target) for table in tables)
-        return bool(metrics["rmse"] ** 2 <= (1 - LEAST_SKILL) * (metrics["baseline_rmse"] ** 2 + (held - trained) ** 2))
+        return bool(metrics["rmse"] ** 2 <= (1 - USEFUL_R2) * (metrics["baseline_rmse"] ** 2 + (held - trained) ** 2))
     except (ArtifactNotFound, KeyError, StopIteration, TypeError):
         return False
 

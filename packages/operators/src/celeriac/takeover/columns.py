@@ -55,7 +55,9 @@ def _comes_in_blocks(values: pd.Series[Any]) -> bool:
 
 
 def _find_other_scale(new: pd.Series[Any], old: pd.Series[Any], is_degraded: bool) -> str | None:
-    if len(new) < FEWEST_FAR or not old.any() or (old.is_monotonic_increasing and new.min() <= FAR * old.max()):
+    if len(new) < FEWEST_FAR or not old.any():
+        return None
+    if old.is_monotonic_increasing and old.min() <= new.min() and new.max() <= MOVED_MEDIAN * old.max():
         return None  # A counter goes on counting.
     if all((each % 1 == 0).all() and each.max() <= CALENDAR_VALUES for each in (new, old)):
         return None

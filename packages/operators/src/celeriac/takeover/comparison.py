@@ -20,7 +20,7 @@ from ..serving.model_preparation import read_raw_table
 from ..tabular.columns import decoded
 from .columns import find_change
 from .overlap import Side, match_rows
-from .scores import FEWEST_ROWS, Duel, Scored, Skill, score
+from .scores import FEWEST_ROWS, LEAST_LOSS, Duel, Scored, Skill, score
 from .trainings import Answerer, Array, Rows, Training, has_logged_label
 
 Finding = dict[str, str]
@@ -30,6 +30,8 @@ LARGE_CELLS = 5_000_000
 # A file is cut short if it has lost this share of the rows, and gained hardly any.
 LOST_SHARE = 0.3
 FAR_LABEL = 10
+# The errors of two periods, or of fits that end in different periods, differ by this share for no fault of the rows.
+SEASONAL_LOSS = 0.3
 
 
 def compare_with_pinned(
@@ -129,12 +131,18 @@ class Comparison:
         changes = list(self._list_changed_columns(is_degraded))
         yield from changes[:3]
         for each, skill, words in [] if changes else skills:
-            if skill.has_collapsed(earned):
+            if skill.has_collapsed(earned) and self._has_error_risen(each):
                 yield self._describe_collapse(each, words)
                 break
         lost = np.count_nonzero(~theirs.is_known) - np.count_nonzero(is_new)
         if self._new.target and self._old.target and lost > LOST_SHARE * len(theirs.is_known) and is_new.mean() < 0.3:
             yield f"the table seems cut short: it lacks {np.mean(~theirs.is_known):.0%} of the rows of {self._name}"
+
+    def _has_error_risen(self, scored: Scored) -> bool:
+        """A default label can lower the error of a classifier, but only a higher error makes numbers suspect."""
+        if self._earned is None or not self._old.served.model.is_regression:
+            return True
+        return bool(scored.errors.mean() > (1 + SEASONAL_LOSS) * self._earned.errors.mean())
 
     def _describe_collapse(self, scored: Scored, words: str) -> str:
         (metric, value), count = scored.measure(), len(scored.labels)
@@ -175,7 +183,8 @@ class Comparison:
             return None
         duels = [each for each in (on_ours, self._duel_on_theirs(self._theirs.is_held_out)) if each]
         self.is_scored |= bool(duels)
-        if duels and (joined := Duel.join(duels)).is_lost():
+        is_timed = new.judged is not new.served or old.judged is not old.served
+        if duels and (joined := Duel.join(duels)).is_lost(SEASONAL_LOSS if is_timed else LEAST_LOSS):
             return joined
         # These are more rows. The new model has seen most of them, so a loss counts all the more.
         is_unseen = ~ours.is_known if old.judged is not old.served else ~ours.is_fitted

@@ -9,12 +9,12 @@ import pandas as pd
 
 from .trainings import Answerer, Array, Rows
 
-FEWEST_ROWS = 10
+FEWEST_ROWS, BLOCKS = 10, 6
 # A difference is clear beyond this many standard errors, and matters beyond this share of the error.
 CLEAR, LEAST_LOSS = 3, 0.02
 # A model has collapsed if less than this share of its skill is left, and the fall exceeds this many standard errors.
 SKILL_LEFT, CLEAR_FALL = 0.5, 2.5
-# What is expected of a model whose skill was never measured.
+# A weaker model cannot judge rows. This much is expected of one whose skill was never measured.
 LEAST_SKILL = 0.2
 
 
@@ -75,14 +75,14 @@ class Duel(NamedTuple):
 
         return cls(stack([each.new for each in duels]), stack([each.old for each in duels]))
 
-    def is_lost(self) -> bool:
+    def is_lost(self, least_loss: float = LEAST_LOSS) -> bool:
         """Whether the new model is clearly worse."""
         new, old = self.new.errors.to_numpy(), self.old.errors.to_numpy()
         (metric, ours), (_, theirs) = self.new.measure(), self.old.measure()
         # Class weights change the probabilities on purpose, and leave the model as good as it was.
         if metric != "RMSE" and ours >= theirs:
             return False
-        differences = [new - (1 + LEAST_LOSS) * old]
+        differences = [new - (1 + least_loss) * old]
         if metric == "RMSE" and new.mean() > 2 * old.mean():
             differences.append(new**0.5 - old**0.5)  # A few enormous errors hide in the spread of their squares.
         return any(each.mean() > CLEAR * _standard_error(each) for each in differences)
@@ -117,8 +117,10 @@ class Skill(NamedTuple):
     def has_collapsed(self, earned: Skill | None) -> bool:
         if earned is None:
             return self.value < LEAST_SKILL / 4 and self.is_below(Skill(LEAST_SKILL, 0))
-        return earned.value > LEAST_SKILL / 2 and self.value < SKILL_LEFT * earned.value and self.is_below(earned)
+        return earned.value > LEAST_SKILL and self.value < SKILL_LEFT * earned.value and self.is_below(earned)
 
 
 def _standard_error(values: Array) -> float:
-    return float(values.std(ddof=1) / len(values) ** 0.5)
+    """Neighbours in time have similar errors, so the spread between blocks of rows counts if it is larger."""
+    blocks = np.array([block.mean() for block in np.array_split(values, BLOCKS)])
+    return float(max(each.std(ddof=1) / len(each) ** 0.5 for each in (values, blocks)))
