@@ -71,7 +71,7 @@ async function query<Row extends object>(url: string, text: string): Promise<rea
     connectionString: url,
     connectionTimeoutMillis: 2_000,
     query_timeout: 20_000,
-    options: '-c default_transaction_read_only=off',
+    options: '-c default_transaction_read_only=off -c search_path=celeriac,public',
   })
   client.on('error', () => undefined)
   try {

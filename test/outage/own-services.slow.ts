@@ -46,7 +46,7 @@ test('an own PostgreSQL keeps its data over a crash, refuses writes when read-on
   await postgres.startAgain()
   await postgres.sql('INSERT INTO kept VALUES (1)')
 
-  const client = new pg.Client({ connectionString: postgres.url })
+  const client = new pg.Client({ connectionString: postgres.url, options: '-c search_path=celeriac,public' })
   client.on('error', () => undefined)
   await client.connect()
   await postgres.setReadOnly(true)

@@ -2,9 +2,8 @@
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { TcpProxy } from '@celeriac/testkit'
+import { createSqlClient, TcpProxy } from '@celeriac/testkit'
 import amqp from 'amqplib'
-import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
 import { createFillableDisk } from '../support/fillable-disk.ts'
@@ -285,7 +284,7 @@ test('an unreachable database is the only alert', async () => {
 })
 
 test('a lock is the only alert, and explain and the log name its session too', async () => {
-  const session = new pg.Client({ connectionString: platform.databaseUrl, application_name: 'report' })
+  const session = createSqlClient(platform.databaseUrl, { application_name: 'report' })
   await session.connect()
   let run
   try {

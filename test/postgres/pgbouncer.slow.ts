@@ -59,7 +59,7 @@ test('limits apply to our statements, and nothing stays in the shared session', 
   const url = pooler.through(await aDatabaseUrl({ isMigrated: false }))
   const ours = new PgDatabase({ url: `${url}?lock_timeout=4000`, statementTimeoutMs: 7_000 })
   // Without a limit, a statement runs outside of a transaction and sees the session as it is.
-  const other = new PgDatabase({ url, statementTimeoutMs: 0 })
+  const other = new PgDatabase({ url, statementTimeoutMs: 0, isForeign: true })
   for (const database of [ours, other]) {
     onTestFinished(() => database.close())
     await database.open()

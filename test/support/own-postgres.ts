@@ -131,7 +131,7 @@ export class OwnPostgres {
     const client = new pg.Client({
       connectionString: this.url,
       connectionTimeoutMillis: 5_000,
-      options: '-c default_transaction_read_only=off',
+      options: '-c default_transaction_read_only=off -c search_path=celeriac,public',
     })
     await client.connect()
     try {

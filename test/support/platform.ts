@@ -11,9 +11,16 @@ import {
 } from '@celeriac/broker'
 import { partitionCount } from '@celeriac/core'
 import { migrate } from '@celeriac/store'
-import { copyEmbeddedDatabase, needs, testAmqpUrl, testDatabaseUrl, uniqueName } from '@celeriac/testkit'
+import {
+  createSqlClient,
+  copyEmbeddedDatabase,
+  needs,
+  testAmqpUrl,
+  testDatabaseUrl,
+  uniqueName,
+} from '@celeriac/testkit'
 import amqp from 'amqplib'
-import pg from 'pg'
+import type pg from 'pg'
 import { ApiClient } from './api-client.ts'
 import { settleAll, undoOnFailure } from './clean-up.ts'
 import { freePort, PlatformProcess, runCommand } from './processes.ts'
@@ -272,7 +279,7 @@ async function untilReady(process: PlatformProcess, url: string): Promise<void> 
 }
 
 async function withDatabase<T>(url: string, work: (client: pg.Client) => Promise<T>): Promise<T> {
-  const client = new pg.Client({ connectionString: url })
+  const client = createSqlClient(url)
   await client.connect()
   try {
     return await work(client)

@@ -50,7 +50,7 @@ const services: Service[] = []
 const submitted: string[] = []
 
 const sql = async <Row extends object>(text: string, url = databaseUrl.href): Promise<Row[]> => {
-  const client = new pg.Client({ connectionString: url })
+  const client = new pg.Client({ connectionString: url, options: '-c search_path=celeriac,public' })
   await client.connect()
   try {
     return (await client.query<Row>(text)).rows

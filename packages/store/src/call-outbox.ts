@@ -25,7 +25,7 @@ const longestBackoffS = 60
 
 /** The outbox lives in the application's database, so it is not part of the migrations. */
 export const createPgCallOutbox = (options: PgCallOutboxOptions): CallOutbox =>
-  new PgCallOutbox(new PgDatabase(options), options.table)
+  new PgCallOutbox(new PgDatabase({ ...options, isForeign: true }), options.table)
 
 class PgCallOutbox implements CallOutbox {
   readonly #database: Database

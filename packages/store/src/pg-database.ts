@@ -1,7 +1,7 @@
-import type pg from 'pg'
+import pg from 'pg'
 import { DatabaseAddress } from './connection/database-address.ts'
 import { readLimits } from './connection/session.ts'
-import { WriterPools } from './connection/writer-pools.ts'
+import { WriterPools, type SessionFacts } from './connection/writer-pools.ts'
 import type { Database, Queryable, RunScript, Statement, StoreLogger } from './database.ts'
 import { isConnectionUsable } from './sql-error.ts'
 
@@ -12,7 +12,7 @@ import { isConnectionUsable } from './sql-error.ts'
  * are handled, so the process never ends because of one. A connection is given back only when its last error, if any,
  * was the server's answer; after a client-side timeout its state is unknown and it is closed.
  *
- * Behind a pooler nothing may outlive a transaction, so statements have no names and limits are set in each transaction.
+ * Behind a pooler nothing may outlive a transaction, so statements have no names, and limits and the search path are set in each transaction.
  */
 export interface PgDatabaseOptions {
   /** libpq's form, which may list several hosts. */
@@ -25,6 +25,8 @@ export interface PgDatabaseOptions {
   readonly statementTimeoutMs?: number
   /** Longest wait for a connection in ms. Default 5,000. */
   readonly connectTimeoutMs?: number
+  /** The tables are an application's, so its search path stays as it is. Default false. */
+  readonly isForeign?: boolean
   readonly logger?: StoreLogger
 }
 
@@ -72,7 +74,8 @@ export class PgDatabase implements Database {
     }
     // Pings have a connection of their own: a busy pool must not look like an unreachable database.
     const ping = { ...named, max: 1, connectionTimeoutMillis: askTimeoutMs, query_timeout: askTimeoutMs }
-    this.#pools = new WriterPools({ address, pools: { work, ping }, limits, logger })
+    const usesOwnSchema = this.#options.isForeign !== true
+    this.#pools = new WriterPools({ address, pools: { work, ping }, limits, usesOwnSchema, logger })
     try {
       await this.#pools.use('work', async () => undefined)
     } catch (error) {
@@ -95,8 +98,9 @@ export class PgDatabase implements Database {
   }
 
   async ask<Row>({ name, text }: Statement, check: (rows: readonly Row[]) => void): Promise<void> {
-    await this.#started().use('ping', async (client, isPooled) => {
-      const result = await client.query({ name: isPooled ? '' : name, text })
+    await this.#started().use('ping', async (client, session) => {
+      const run = () => client.query({ name: session.isPooled ? '' : name, text })
+      const result = await (needsPath(session) ? inTransaction(client, this.#begin(session), run) : run())
       check(result.rows as readonly Row[])
     })
   }
@@ -120,17 +124,23 @@ export class PgDatabase implements Database {
   }
 
   async #withLimits<T>(work: (client: pg.PoolClient, isPooled: boolean) => Promise<T>): Promise<T> {
-    return this.#started().use('work', (client, isPooled) =>
-      isPooled && this.#limitsStatements
-        ? inTransaction(client, this.#beginPooled, () => work(client, isPooled))
-        : work(client, isPooled),
+    return this.#started().use('work', (client, session) =>
+      (session.isPooled && this.#limitsStatements) || needsPath(session)
+        ? inTransaction(client, this.#begin(session), () => work(client, session.isPooled))
+        : work(client, session.isPooled),
     )
   }
 
   async #withTransaction<T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> {
-    return this.#started().use('work', (client, isPooled) =>
-      inTransaction(client, isPooled ? this.#beginPooled : 'begin', () => work(client)),
+    return this.#started().use('work', (client, session) =>
+      inTransaction(client, this.#begin(session), () => work(client)),
     )
+  }
+
+  #begin({ isPooled, searchPath }: SessionFacts): string {
+    if (!isPooled) return 'begin'
+    if (searchPath === null) return this.#beginPooled
+    return `${this.#beginPooled}; select set_config('search_path', ${pg.escapeLiteral(searchPath)}, true)`
   }
 
   #started(): WriterPools {
@@ -147,6 +157,8 @@ export class PgDatabase implements Database {
     return builder
   }
 }
+
+const needsPath = ({ isPooled, searchPath }: SessionFacts): boolean => isPooled && searchPath !== null
 
 async function inTransaction<T>(client: pg.PoolClient, begin: string, work: () => Promise<T>): Promise<T> {
   await client.query(begin)

@@ -34,8 +34,9 @@ export const readDatabaseContents = (target: MigrationTarget): Promise<DatabaseC
 /** Runs `work` with the URL of a new, empty database on the same server, and drops that database afterwards. */
 export async function withScratchDatabase<T>(url: string, work: (url: string) => Promise<T>): Promise<T> {
   const name = `celeriac_verify_${newId().replaceAll('-', '')}`
+  // Behind a pooler, setting a search path takes a transaction, in which these statements cannot run.
   const execute = (text: string): Promise<unknown> =>
-    withDatabase({ url }, (database) => database.call({ name: '', text }))
+    withDatabase({ url, isForeign: true }, (database) => database.call({ name: '', text }))
   const scratch = formatPostgresUrl({
     ...omitUrlParameters(new DatabaseAddress(url).url, ['dbname']),
     database: name,

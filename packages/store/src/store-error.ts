@@ -74,7 +74,7 @@ function adviseOn(serverMessage: string): string {
   const schema = /^permission denied for schema (.+)$/.exec(serverMessage)?.[1]
   return schema === undefined
     ? ''
-    : ` for the schema ${schema}; make Celeriac's role the owner of the database, or run: GRANT USAGE, CREATE ON SCHEMA ${schema} TO the_role`
+    : ` for the schema ${schema}; make Celeriac's role the owner of the database, or run: ${schema === 'public' ? 'CREATE SCHEMA celeriac AUTHORIZATION' : `GRANT USAGE, CREATE ON SCHEMA ${schema} TO`} the_role`
 }
 
 function isUnreachable(thrown: unknown): boolean {

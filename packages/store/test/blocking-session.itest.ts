@@ -1,12 +1,11 @@
-import { createTestDatabase } from '@celeriac/testkit'
-import pg from 'pg'
+import { createSqlClient, createTestDatabase } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
 import { createPgStores } from '../src/index.ts'
 
 test('a lock that holds up the claim of a partition counts as holding up the engine', async () => {
   const database = await createTestDatabase()
   const { store } = createPgStores({ url: database.url })
-  const session = new pg.Client({ connectionString: database.url, application_name: 'report' })
+  const session = createSqlClient(database.url, { application_name: 'report' })
   await Promise.all([store.start(), session.connect()])
   try {
     await session.query('begin; lock table partitions')

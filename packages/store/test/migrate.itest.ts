@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest'
 import { createPgStore, migrate, migrationStatus } from '@celeriac/store'
-import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
+import { createTestDatabase, uniqueName, type TestDatabase } from '@celeriac/testkit'
 import { readMigrations } from '../src/migration/migration-files.ts'
 
 let database: TestDatabase | null = null
@@ -100,13 +100,56 @@ test('the database says of each migration what it was, also of those that an old
   expect(await sql('select distinct kind from schema_migrations')).toEqual([{ kind: 'compatible' }])
 })
 
-test('a migration that fails leaves nothing of itself behind, and can be repeated', async () => {
-  const { url, sql } = await setup(false)
-  await sql('create table partitions (id int)')
-  await expect(migrate({ url })).rejects.toMatchObject({ code: 'INTERNAL_ERROR' })
-  expect(await sql("select 1 from pg_class where relname = 'runs'")).toEqual([])
-  await sql('drop table partitions')
+const listTables = async ({ sql }: TestDatabase, schema: string) =>
+  (await sql('select tablename from pg_tables where schemaname = $1 order by 1', [schema])).map(
+    ({ tablename }) => tablename,
+  )
+
+test("in an application's database, its tables stay as they are and ours get a schema of their own", async () => {
+  const application = await setup(false)
+  const { url, sql } = application
+  await sql(`create table users (id int); create table partitions (id int);
+    create table schema_migrations (version text); insert into schema_migrations values ('20240101')`)
+  expect(await migrationStatus({ url })).toMatchObject({ state: 'older', applied: [] })
   expect(await migrate({ url })).toEqual(names)
+  expect(await migrate({ url })).toEqual([])
+  expect(await listTables(application, 'public')).toEqual(['partitions', 'schema_migrations', 'users'])
+  expect(await sql('select * from public.schema_migrations')).toEqual([{ version: '20240101' }])
+  expect(await sql("select from pg_proc where pronamespace = 'public'::regnamespace")).toEqual([])
+  const store = createPgStore({ url })
+  await store.start()
+  expect(await store.claimPartition({ partition: 0, owner: 'new' })).toEqual({ epoch: 1 })
+  await store.stop()
+})
+
+test('a first migration that fails late leaves nothing behind, names the table in its way, and can be repeated', async () => {
+  const application = await setup(false)
+  const { sql } = application
+  const url = `${application.url}?options=-c%20search_path%3Dshop`
+  await sql('create schema shop; create table shop.teams (id int)')
+  await expect(migrate({ url })).rejects.toMatchObject({
+    code: 'CONFIG_INVALID',
+    message: expect.stringContaining('"teams" already exists'),
+  })
+  expect(await listTables(application, 'shop')).toEqual(['teams'])
+  await sql('drop table shop.teams')
+  expect(await migrate({ url })).toEqual(names)
+})
+
+test('a role that may not create a schema uses the one that it was given', async () => {
+  const application = await setup(false)
+  const role = uniqueName('celeriac_role')
+  await application.sql(
+    `create role ${role} login password 'secret'; grant create on schema public to ${role}`,
+  )
+  const url = Object.assign(new URL(application.url), { username: role, password: 'secret' }).href
+  try {
+    expect(await migrate({ url })).toEqual(names)
+    expect(await migrationStatus({ url })).toMatchObject({ state: 'current' })
+    expect(await listTables(application, 'public')).toContain('runs')
+  } finally {
+    await application.sql(`drop owned by ${role} cascade; drop role ${role}`)
+  }
 })
 
 test('the tables go where the search path points', async () => {

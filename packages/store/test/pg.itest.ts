@@ -1,6 +1,5 @@
 import { createPgStore } from '@celeriac/store'
-import { createTestDatabase, exerciseStore } from '@celeriac/testkit'
-import pg from 'pg'
+import { createSqlClient, createTestDatabase, exerciseStore } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 
 exerciseStore('PostgreSQL', async () => {
@@ -20,7 +19,7 @@ exerciseStore('PostgreSQL', async () => {
 test("the engine's commit is planned once per connection", async () => {
   const database = await createTestDatabase()
   onTestFinished(() => database.drop())
-  const client = new pg.Client({ connectionString: database.url })
+  const client = createSqlClient(database.url)
   await client.connect()
   onTestFinished(() => client.end())
   const plannedInside: unknown[] = []

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import pg from 'pg'
+import type pg from 'pg'
 import { beforeAll, expect, test } from 'vitest'
-import { createTestDatabase } from '@celeriac/testkit'
+import { createSqlClient, createTestDatabase } from '@celeriac/testkit'
 
 const folder = join(import.meta.dirname, '..', 'rules')
 const rules = readdirSync(folder)
@@ -19,7 +19,7 @@ let client: pg.Client
 
 beforeAll(async () => {
   const database = await createTestDatabase()
-  client = new pg.Client(database.url)
+  client = createSqlClient(database.url)
   await client.connect()
   return async () => {
     await client.end()

@@ -27,7 +27,7 @@ describe('an error of the server', () => {
 
   test('names the schema that the role may not create tables in, and the grant', () => {
     const denied = Object.assign(sqlError('42501'), { message: 'permission denied for schema public' })
-    expect(toStoreError(denied).message).toContain('GRANT USAGE, CREATE ON SCHEMA public')
+    expect(toStoreError(denied).message).toContain('CREATE SCHEMA celeriac AUTHORIZATION')
   })
 
   test('is found inside of what drizzle wraps around it', () => {

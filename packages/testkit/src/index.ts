@@ -1,4 +1,4 @@
-export { createTestDatabase, testDatabaseUrl, type TestDatabase } from './postgres.ts'
+export { createSqlClient, createTestDatabase, testDatabaseUrl, type TestDatabase } from './postgres.ts'
 export { copyEmbeddedDatabase } from './embedded-database.ts'
 export { exerciseEngineStore } from './store-conformance/exercise-engine-store.ts'
 export { exerciseStore } from './store-conformance/exercise-store.ts'

@@ -11,6 +11,10 @@ export interface TestDatabase {
   drop(): Promise<void>
 }
 
+/** A client that finds Celeriac's tables, whether they are in their own schema or where an earlier release put them. */
+export const createSqlClient = (url: string, config: pg.ClientConfig = {}): pg.Client =>
+  new pg.Client({ connectionString: url, options: '-c search_path=celeriac,public', ...config })
+
 export function testDatabaseUrl(): string {
   needs('PostgreSQL')
   return process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres'
@@ -31,7 +35,7 @@ export async function createTestDatabase(
   await runOnce(adminUrl, `create database ${name} template ${template ?? 'default'}`)
   const url = new URL(adminUrl)
   url.pathname = `/${name}`
-  const client = new pg.Client({ connectionString: url.href })
+  const client = createSqlClient(url.href)
   // The server may end the session before `drop` does, in tests that break connections.
   client.on('error', () => undefined)
   await client.connect()

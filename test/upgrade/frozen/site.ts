@@ -70,7 +70,7 @@ export class Site {
   }
 
   async sql(text: string, url = this.databaseUrl): Promise<Record<string, unknown>[]> {
-    const client = new pg.Client({ connectionString: url })
+    const client = new pg.Client({ connectionString: url, options: '-c search_path=celeriac,public' })
     await client.connect()
     try {
       return (await client.query(text)).rows

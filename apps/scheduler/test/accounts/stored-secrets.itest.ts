@@ -27,7 +27,7 @@ const post = (path, body, options = {}) =>
 async function readAllRows() {
   let stored = ''
   for (const { tablename } of await database.sql(
-    "select tablename from pg_tables where schemaname = 'public'",
+    'select tablename from pg_tables where schemaname = current_schema()',
   ))
     stored += JSON.stringify(await database.sql(`select t::text from ${tablename} t`))
   return stored

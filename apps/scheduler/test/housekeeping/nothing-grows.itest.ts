@@ -42,7 +42,7 @@ async function letYearsPass(): Promise<void> {
 /** Counts the files and the rows of every table but the audit log, whose entries cannot be made older. */
 async function census(): Promise<Record<string, unknown>> {
   const counts: Record<string, unknown> = { files: (await readdir(harness.root, { recursive: true })).length }
-  for (const table of await column(`select tablename from pg_tables where schemaname = 'public'`))
+  for (const table of await column(`select tablename from pg_tables where schemaname = current_schema()`))
     if (table !== 'audit_log') [counts[table]] = await column(`select count(*)::int from ${table}`)
   return counts
 }

@@ -2,11 +2,11 @@ import { partitionCount, type RunHead, type Store } from '@celeriac/core'
 import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
 import { createMetrics, createSteadyClock, silentLogger } from '@celeriac/runtime'
 import { createPgStore } from '@celeriac/store'
-import { createTestDatabase, fillHistory, type TestDatabase } from '@celeriac/testkit'
+import { createSqlClient, createTestDatabase, fillHistory, type TestDatabase } from '@celeriac/testkit'
 import { randomUUID } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import pg from 'pg'
+import type pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { retentionMetricTable } from '../../src/housekeeping/retention-metrics.ts'
 import { Retention } from '../../src/housekeeping/retention.ts'
@@ -41,7 +41,7 @@ beforeAll(async () => {
   })
   await store.start()
   await impatient.start()
-  holder = new pg.Client({ connectionString: database.url })
+  holder = createSqlClient(database.url)
   await holder.connect()
 })
 afterAll(async () => {

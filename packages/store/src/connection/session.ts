@@ -1,5 +1,6 @@
 import { readUrlParameter, type PostgresUrl } from '@celeriac/runtime'
 import type pg from 'pg'
+import { ownSearchPath } from './own-schema.ts'
 
 /** The driver would send these when it connects, and PgBouncer refuses that. */
 export const limitParameters = ['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout']
@@ -24,16 +25,19 @@ export interface Session {
   readonly isPooled: boolean
   readonly isReadOnly: boolean
   readonly isStandby: boolean
+  /** Behind a pooler, each transaction must set this. Null if the connection finds the tables as it is. */
+  readonly searchPath: string | null
 }
 
 /**
- * Finds out where a new connection leads, and sets the limits if the session is ours alone. A pooler is recognized by
+ * Finds out where a new connection leads, and sets the limits and the search path if the session is ours alone. A pooler is recognized by
  * the process id in its greeting, which it makes up. It greets before it has a server connection, so this waits for one.
  */
 export async function beginSession(
   client: pg.ClientBase,
   limits: Limits,
   timeoutMs: number,
+  usesOwnSchema = false,
 ): Promise<Session> {
   const greetedAs = Number((client as { processID?: number | null }).processID)
   const settings = [...limits, isolation].map(
@@ -42,7 +46,9 @@ export async function beginSession(
   )
   const query = {
     text: `select pg_backend_pid() <> ${greetedAs} as "isPooled", pg_is_in_recovery() as "isStandby",
-      current_setting('transaction_read_only') = 'on' as "isReadOnly"${settings.join('')}`,
+      current_setting('transaction_read_only') = 'on' as "isReadOnly"${settings.join('')}, path as "searchPath",
+      case when pg_backend_pid() = ${greetedAs} and path is not null then set_config('search_path', path, false) end
+      from (select ${usesOwnSchema ? ownSearchPath : 'null::text'} as path offset 0) found`,
     query_timeout: timeoutMs,
   }
   const [session] = (await client.query<Session>(query)).rows

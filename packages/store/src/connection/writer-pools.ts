@@ -9,6 +9,7 @@ import type { DatabaseAddress } from './database-address.ts'
 import { findWriter } from './find-writer.ts'
 import { beginSession, type Limits, type Session } from './session.ts'
 
+export type SessionFacts = Pick<Session, 'isPooled' | 'searchPath'>
 type PoolName = 'work' | 'ping'
 type PoolConfig = pg.PoolConfig & { readonly connectionTimeoutMillis: number }
 
@@ -16,6 +17,7 @@ export interface WriterPoolsOptions {
   readonly address: DatabaseAddress
   readonly pools: Readonly<Record<PoolName, PoolConfig>>
   readonly limits: Limits
+  readonly usesOwnSchema: boolean
   readonly logger: StoreLogger | undefined
 }
 
@@ -49,12 +51,15 @@ export class WriterPools {
   }
 
   /** A connection is reused only if it takes writes, and if its last error was the server's answer. */
-  async use<T>(name: PoolName, work: (client: pg.PoolClient, isPooled: boolean) => Promise<T>): Promise<T> {
+  async use<T>(
+    name: PoolName,
+    work: (client: pg.PoolClient, session: SessionFacts) => Promise<T>,
+  ): Promise<T> {
     const client = await this.#connect(name)
     const session = this.#sessions.get(client)
     let isUsable = session?.isReadOnly === false
     try {
-      return await work(client, session?.isPooled ?? true)
+      return await work(client, session ?? { isPooled: true, searchPath: null })
     } catch (error) {
       if (isConnectionUsable(error)) throw error
       isUsable = false
@@ -136,12 +141,12 @@ export class WriterPools {
   }
 
   #createPool(config: PoolConfig): pg.Pool {
-    const { address, limits, logger } = this.#options
+    const { address, limits, usesOwnSchema, logger } = this.#options
     // The pool waits for this hook, and closes the connection if it fails. Its types do not say so.
     const onConnect: (client: pg.ClientBase) => unknown = async (client) => {
       // A connection in use that breaks between two statements reports it here and nowhere else.
       client.on('error', () => undefined)
-      const session = await beginSession(client, limits, config.connectionTimeoutMillis)
+      const session = await beginSession(client, limits, config.connectionTimeoutMillis, usesOwnSchema)
       if (session.isReadOnly && address.needsWriter) throw new ReadOnlyHost(session.isStandby)
       this.#sessions.set(client, session)
       this.#failure = null

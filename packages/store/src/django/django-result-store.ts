@@ -15,7 +15,7 @@ import {
 /** The tables of django-celery-results in a Django project's database. Celeriac's migrations are not needed there. */
 export function createDjangoResultStore(options: PgDatabaseOptions): DjangoResultStore {
   let upsert = prepareUpsert({ hasDateStarted: true })
-  return bindOperations<DjangoResultStore>(new PgDatabase(options), {
+  return bindOperations<DjangoResultStore>(new PgDatabase({ ...options, isForeign: true }), {
     async start(database) {
       await database.open()
       try {

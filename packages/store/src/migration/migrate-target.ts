@@ -1,10 +1,10 @@
 import type { Database } from '../database.ts'
-import { PgDatabase } from '../pg-database.ts'
+import { PgDatabase, type PgDatabaseOptions } from '../pg-database.ts'
 import { toStoreError } from '../store-error.ts'
 import { migrateDatabase, readMigrationStatus, type MigrationStatus } from './migrate.ts'
 
 /** The database to migrate: a PostgreSQL URL, or the folder of a PGlite database that no process has open. */
-export type MigrationTarget = { readonly url: string } | { readonly dataDir: string }
+export type MigrationTarget = Pick<PgDatabaseOptions, 'url' | 'isForeign'> | { readonly dataDir: string }
 
 /**
  * Brings the schema of a database to this version; gives the names of the migrations that this call carried out.

@@ -1,5 +1,7 @@
-import { AppError } from '@celeriac/core'
+import { AppError, messageOf } from '@celeriac/core'
+import { installedSchema, ownSchema } from '../connection/own-schema.ts'
 import type { Database, RunScript } from '../database.ts'
+import { sqlErrorOf } from '../sql-error.ts'
 import { readMigrations, type Migration } from './migration-files.ts'
 import { migrationNames } from './migration-names.ts'
 
@@ -26,38 +28,90 @@ const lockKey = '7162257311364378979'
 
 /**
  * Brings the schema to this version; gives the migrations that it carried out itself. Any number of processes may do
- * so at once: each migration is one transaction that holds an advisory lock and looks first at what is left to do.
- * @throws AppError STORE_SCHEMA_NEWER; then nothing was changed
+ * so at once: each step is one transaction that holds an advisory lock and looks first at what is left to do. A new
+ * installation is one step, so a failure leaves nothing behind. An upgrade has one for each migration, which keeps locks short.
+ * @throws AppError STORE_SCHEMA_NEWER, CONFIG_INVALID; then nothing was changed
  */
 export async function migrateDatabase(database: Database): Promise<readonly string[]> {
   const migrations = await readMigrations()
   const applied: string[] = []
   for (;;) {
-    const name = await database.script((run) => applyNext(run, migrations))
-    if (name === null) return applied
-    applied.push(name)
+    const names = await database.script(async (run) => {
+      await run('select pg_advisory_xact_lock($1::bigint)', [lockKey])
+      const schema = await findInstallation(run)
+      return schema === null ? install(run, migrations) : applyNext(run, migrations, schema)
+    })
+    if (names.length === 0) return applied
+    applied.push(...names)
   }
 }
 
-async function applyNext(run: RunScript, migrations: readonly Migration[]): Promise<string | null> {
-  await run('select pg_advisory_xact_lock($1::bigint)', [lockKey])
-  await run(
-    'create table if not exists schema_migrations (name text primary key, applied_at timestamptz(3) not null, kind text)',
+const findInstallation = async (run: RunScript): Promise<string | null> =>
+  (await run<{ name: string | null }>(`select ${installedSchema} as name where $1::int = 1`, [1]))[0]?.name ??
+  null
+
+/** No statement of a migration may then find a table of the application. */
+const confineTo = (run: RunScript, schema: string): Promise<unknown> =>
+  run("select set_config('search_path', $1, true)", [schema])
+
+async function install(run: RunScript, migrations: readonly Migration[]): Promise<string[]> {
+  // The connection begins its path with our schema if it wants it. A role that may not create one keeps its own.
+  const missing = await run(
+    `select where split_part(current_setting('search_path'), ',', 1) = $1 and to_regnamespace($1) is null
+      and has_database_privilege(current_database(), 'create')`,
+    [ownSchema],
   )
+  if (missing.length > 0) await run(`create schema ${ownSchema}`)
+  const [{ schema } = { schema: null }] = await run<{ schema: string | null }>(
+    'select quote_ident(current_schema()) as schema where $1::int = 1',
+    [1],
+  )
+  if (schema !== null) await confineTo(run, schema)
+  try {
+    await run(
+      'create table schema_migrations (name text primary key, applied_at timestamptz(3) not null, kind text)',
+    )
+    for (const migration of migrations) await apply(run, migration)
+  } catch (cause) {
+    if (sqlErrorOf(cause)?.sqlState !== '42P07') throw cause
+    throw new AppError(
+      'CONFIG_INVALID',
+      `nothing was changed, because in the schema ${schema}, ${messageOf(cause)}`,
+      {
+        details: {
+          next: `create the schema ${ownSchema} for this database user, and name no search_path in the URL`,
+        },
+        cause,
+      },
+    )
+  }
+  return migrations.map(({ name }) => name)
+}
+
+async function applyNext(
+  run: RunScript,
+  migrations: readonly Migration[],
+  schema: string,
+): Promise<string[]> {
+  await confineTo(run, schema)
   await addKinds(run, migrations)
   const status = compare(migrations, await appliedRows(run))
   refuseBreaking(status)
   const [next] = status.pending
   const migration = migrations.find(({ name }) => name === next?.name)
-  if (migration === undefined) return null
+  if (migration === undefined) return []
   // A newer version has gone ahead in another order: what this one would do now, nobody has tried.
   if (status.unknown.length > 0) throw newer(status)
+  await apply(run, migration)
+  return [migration.name]
+}
+
+async function apply(run: RunScript, migration: Migration): Promise<void> {
   await run(migration.sql)
   await run('insert into schema_migrations (name, applied_at, kind) values ($1, now(), $2)', [
     migration.name,
     migration.kind,
   ])
-  return migration.name
 }
 
 /**
@@ -86,13 +140,7 @@ export async function readMigrationStatus(database: Database): Promise<Migration
 }
 
 const readAppliedRows = (database: Database): Promise<readonly AppliedRow[]> =>
-  database.script(async (run) => {
-    const [table] = await run<{ name: string | null }>(
-      "select to_regclass('schema_migrations')::text as name where $1::int = 1",
-      [1],
-    )
-    return (table?.name ?? null) === null ? [] : appliedRows(run)
-  })
+  database.script(async (run) => ((await findInstallation(run)) === null ? [] : appliedRows(run)))
 
 /**
  * Opens the database, and closes it again if this version cannot work with its schema. A database that is ahead by

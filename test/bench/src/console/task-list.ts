@@ -12,7 +12,7 @@ const barMs = 1_000
 
 /** Six days of 20 tasks on 4 queues and 10 workers. One call in 53 failed. */
 async function seedCalls(databaseUrl: string, calls: number): Promise<void> {
-  const client = new pg.Client({ connectionString: databaseUrl })
+  const client = new pg.Client({ connectionString: databaseUrl, options: '-c search_path=celeriac,public' })
   await client.connect()
   try {
     await client.query(

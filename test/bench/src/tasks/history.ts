@@ -140,7 +140,10 @@ async function withRecorder(
   const name = `bench_${randomBytes(4).toString('hex')}`
   const prefix = `${name}.`
   const url = Object.assign(new URL(databaseUrl), { pathname: `/${name}` }).href
-  const [admin, database] = [new pg.Client(databaseUrl), new pg.Client(url)]
+  const [admin, database] = [
+    new pg.Client(databaseUrl),
+    new pg.Client({ connectionString: url, options: '-c search_path=celeriac,public' }),
+  ]
   await admin.connect()
   await admin.query(`CREATE DATABASE ${name}`)
   let scheduler: PeerProcess | undefined
