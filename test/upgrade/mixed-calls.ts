@@ -63,7 +63,7 @@ async function mixOn(options: object, old: Version, start: Start): Promise<void>
     expect(await get(now.app.result('reused'))).toBe('first')
     const reused = await now.app.sendTask('echo', ['second'], {}, { taskId: 'reused' })
     expect(await get(reused)).toBe('second')
-    expect(await get(before.app.result('reused'))).toBe('first')
+    expect(await get(before.app.result('reused'))).toBe('second')
     expect(await get(await now.app.sendTask('unique', [{ key: 'to-old', n: 9 }]))).toMatchObject({ n: 0 })
     const failures = []
     for await (const { error } of now.app.failures({ task: 'fail' })) failures.push(error.message)

@@ -39,9 +39,10 @@ export class ExpectedSteps {
     this.#isHandover = isHandover
   }
 
-  clear(): void {
+  /** Other arguments may lead to other steps. Those that other code has recorded must still exist. */
+  makeOptional(): void {
+    if (this.#isChanged) for (const name of this.#missing.keys()) this.#optional.add(name)
     this.#missing.clear()
-    this.#optional.clear()
   }
 
   get missing(): readonly string[] {

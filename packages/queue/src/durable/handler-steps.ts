@@ -147,8 +147,7 @@ export class HandlerSteps {
     if (start.hasTakenOffer) return fresh
     const kept = start.input?.digest === input.digest ? start.input : undefined
     this.#kept = kept
-    // Other arguments may lead to other steps.
-    if (start.input !== kept) replay.expected.clear()
+    if (start.input !== kept) replay.expected.makeOptional()
     const parseUnkept = async (): Promise<RestoredInput> => {
       try {
         return { value: isNew ? fresh : await parse(), problems: [], isChanged: true }

@@ -126,7 +126,7 @@ export class JournalState {
   isLoose = false
   /** The steps that the same code is sure to ask for again, in the order of their latest records. */
   readonly expected = new Set<string>()
-  /** The code that has recorded each step. Steps for earlier arguments are left out. */
+  /** The code that has recorded each step. */
   readonly recordedBy = new Map<
     string,
     { readonly version: number | null; readonly source: string | undefined }
@@ -171,10 +171,8 @@ export class JournalState {
   #addNotes(notes: JournalNotes): void {
     const { input, version, code, isOverruled, isLoose, running = [], optional = [], renamed = [] } = notes
     const hasNewArguments = input !== undefined && input.digest !== (this.input ?? input).digest
-    if (isOverruled === true || hasNewArguments) {
-      this.expected.clear()
-      this.recordedBy.clear()
-    }
+    if (isOverruled === true || hasNewArguments) this.expected.clear()
+    if (isOverruled === true) this.recordedBy.clear()
     if (version !== undefined && version !== this.version && this.steps.size > 0) this.hasOneVersion = false
     if (version !== undefined) [this.version, this.code, this.source] = [version, code, notes.source]
     this.input = input ?? this.input

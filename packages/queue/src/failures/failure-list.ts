@@ -169,7 +169,7 @@ export class FailureList {
     if (byCauses) return byCauses
     const plan = planRetry(call, request, prefix, false, signer)
     if (typeof plan === 'string') return refused(id, name, plan)
-    const isParked = call.reason === 'poison' || call.reason === 'malformed'
+    const isParked = ['poison', 'malformed', 'unknown_task'].includes(call.reason ?? '')
     const disorder = await this.#checkOrder(failure, request.dry_run === true)
     const message = [plan.warning, disorder, isParked && staysParked].filter(Boolean).join('; ') || null
     const planned = { id, name, outcome: 'retried', reason: null, message, retried_as: null } as const

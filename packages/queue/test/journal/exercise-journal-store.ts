@@ -51,6 +51,8 @@ export function exerciseJournalStore(name, open) {
       expect(await findArchived(journal, 'needed', daysAgo(40))).toMatchObject({ text: '1' })
       expect(await findArchived(journal, 'needed', daysAgo(1))).toBeUndefined()
       expect(await findArchived(journal, 'needless', 0)).toBeUndefined()
+      // PostgreSQL deletes the expired journals of all scopes at once, which another test counts.
+      await store.removeExpired(9)
     })
 
     async function setup() {
