@@ -2,7 +2,7 @@
  * The whole platform in one process. Python takes longest to start, so it is launched first. The database, the scheduler
  * and the worker are loaded and started while it imports its libraries.
  */
-import { buildTopology, type Topology } from '@celeriac/broker'
+import { buildTopology } from '@celeriac/broker'
 import {
   createMetrics,
   createSteadyClock,
@@ -12,6 +12,7 @@ import {
   type RunningServices,
   type Service,
 } from '@celeriac/runtime'
+import { loadTaskApp } from '@celeriac/tasks'
 import { ownExecutorsOf, prepareWorker, usesTaskBroker, type PreparedWorker } from '@celeriac/worker'
 import { closeNewFiles, dataDirectoryService } from './data-directory.ts'
 import type { Platform } from './platform-services.ts'
@@ -24,7 +25,8 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
   const topology = buildTopology({ prefix: config.queuePrefix, executors: ownExecutorsOf(config) })
   const shared = { topology, logger, clock: createSteadyClock(), metrics: createMetrics() }
   const hasTaskWorker = await usesTaskBroker(config)
-  const queues = queuesOf({ ...config, import: hasTaskWorker ? [] : config.import }, topology)
+  const app = hasTaskWorker || config.import.length === 0 ? null : await loadTaskApp(config.import)
+  const queues = queuesOf(config, app === null ? [] : (app.listServedQueues?.() ?? [topology.celeryQueue]))
   const settings = { ...config, platforms: config.platforms ?? [], queues }
   let prepared: PreparedWorker | undefined
   const python: Service = {
@@ -62,17 +64,17 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
   }
 }
 
-/** Everything that one process can serve: the executors, and with `--import` the queue of plain tasks. */
+/** Everything that one process can serve: the executors, and with `--import` the queues of the application. */
 const queuesOf = (
-  { executor, import: modules, platforms, amqpUrl }: StandaloneConfig,
-  { celeryQueue }: Topology,
+  { executor, platforms, amqpUrl }: StandaloneConfig,
+  taskQueues: readonly string[],
 ): string[] => [
   'local',
   'predict',
   // No other worker can join a broker in memory, so an operator without a platform is told so and does not wait.
   ...(platforms !== null || amqpUrl === null ? ['dc'] : []),
   ...Object.keys(executor),
-  ...(modules.length > 0 ? [celeryQueue] : []),
+  ...taskQueues,
 ]
 
 /** Starts everything; gives its address and its end. For programs that use the platform and leave. */
