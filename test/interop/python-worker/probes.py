@@ -15,13 +15,6 @@ from shop import FOLDER, PREFIX, app
 from celeriac.history import install
 
 install(app, prefix=PREFIX, record_calls=False)
-if os.environ.get("PROBES_RELEASE"):
-    app.conf.celeriac_wait_for_newer_worker = None
-if os.environ.get("PROBES_RELEASE") == "old":
-    app.task(name="greet")(lambda name: name)
-if os.environ.get("PROBES_RELEASE") == "new":
-    app.task(name="greet")(lambda name, title="": title + name)
-    app.task(name="wave")(lambda: "waved")
 signals.heartbeat_sent.connect(lambda **_: None, weak=False)
 
 
@@ -54,6 +47,25 @@ def charge(tenant, password, fails=False):
     if fails:
         raise PermissionError(f"{password} is wrong")
     return {"tenant": tenant, "token": "issued-token"}
+
+
+if os.environ.get("PROBES_RELEASE") == "old":
+    app.conf.celeriac_wait_for_newer_worker = None
+
+    @app.task(name="greet")
+    def greet(name):
+        return name
+
+
+if os.environ.get("PROBES_RELEASE") == "new":
+
+    @app.task(name="greet")
+    def greet_with_title(name, title=""):
+        return title + name
+
+    @app.task(name="wave")
+    def wave():
+        return "waved"
 
 
 @app.task(name="send_pickle")

@@ -171,6 +171,8 @@ export async function play(scenario: Scenario) {
     }
   }
 
+  const deployDeclared = () =>
+    take({ do: 'deploy', release: 'declared' }).then(() => take({ do: 'end deploy' }))
   const ends = new Map()
   async function settle() {
     for (let round = 0; round < 200; round++) {
@@ -184,13 +186,15 @@ export async function play(scenario: Scenario) {
   for (const step of scenario.steps) await take(step)
   await take({ do: 'fix' })
   for (let round = 0; round < 5; round++) {
+    // Only a worker with a durable task wakes sleeping calls, and a rollback may have left none.
+    const isDurable = ({ name }) => scenario.tasks.some((task) => task.name === name && task.isDurable)
+    const wakesNone = version === 'first' && ![...firstTasks.values()].some(isDurable)
+    if (wakesNone && calls.some(({ spec }) => spec.isDurable)) await deployDeclared()
     await settle()
     const failures = await listFailures()
     if (failures.length === 0) break
-    if (version !== 'declared' && failures.some(({ error }) => /NotRegistered|StepError/.test(error.type))) {
-      await take({ do: 'deploy', release: 'declared' })
-      await take({ do: 'end deploy' })
-    }
+    const needsDeploy = failures.some(({ error }) => /NotRegistered|StepError/.test(error.type))
+    if (needsDeploy && version !== 'declared') await deployDeclared()
     await take({ do: 'retry all' })
   }
   return { calls, events, ends, logs: rig.logs, failures: await listFailures() }

@@ -58,7 +58,8 @@ function* checkCall({ n, spec, ids, newField }: Call, { calls, events, ends }: P
     const isWrong =
       state === 'unknown' ||
       (input !== null && input.n !== n) ||
-      (spec.hasTags && tags.join() !== `call:${n}`) ||
+      // The application that retries and looks does not declare the new task, and so cannot derive its tags.
+      (spec.hasTags && (spec.name !== 'after' || id === ids[0]) && tags.join() !== `call:${n}`) ||
       (state === 'succeeded' && ids.at(-1) !== id) ||
       (state === 'failed' && !isRevoked && !all('retry').some((each) => each.id === id)) ||
       (last?.is === 'work' && kills === 0 && state !== 'running')
