@@ -69,6 +69,7 @@ async function startConsuming(
     url: brokerUrl,
     heartbeatS: config.amqpHeartbeatS,
     writesWhenFull: true,
+    toleratesPauses: true,
     topology: workerTopology(topology, { executors: false, celeryQueue: false }),
     name: nodeName,
     logger,

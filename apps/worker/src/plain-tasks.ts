@@ -102,6 +102,7 @@ export async function plainTasksOf(
     queueConcurrency,
     isolation,
     pools: (['process', 'thread'] as const).filter((kind) => asked.has(kind)).map(childPool),
+    countsCrashes: true,
     quarantine: {
       createPool: () => childPool('process'),
       directory: dataDir === undefined ? null : path.resolve(dataDir, 'redelivered'),

@@ -241,6 +241,7 @@ export async function startDistributedWorker(
     url,
     heartbeatS: config.amqpHeartbeatS,
     writesWhenFull: true,
+    toleratesPauses: app !== null,
     mayBlockEventLoop: app !== null && hasInlineTasks(app, config),
     topology: workerTopology(topology, {
       executors: served.executors.length > 0,

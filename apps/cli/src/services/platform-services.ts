@@ -128,6 +128,7 @@ function brokerFactory(
         url: amqpUrl,
         heartbeatS,
         mayBlockEventLoop: mayBlockEventLoop && name === 'worker',
+        toleratesPauses: mayBlockEventLoop && name === 'worker',
         // The worker creates Celery's queue if it consumes it, as its application declares it.
         topology: withoutCeleryQueue(topology),
         name,

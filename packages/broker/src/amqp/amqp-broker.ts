@@ -53,6 +53,8 @@ export interface AmqpBrokerOptions {
   readonly heartbeatS?: number
   /** Set this in a process that runs user code on its event loop: the connections then survive while it is busy. */
   readonly mayBlockEventLoop?: boolean
+  /** Set this for a worker of plain tasks: it then keeps its deliveries through a pause of half a minute. */
+  readonly toleratesPauses?: boolean
   /** A message without an outcome becomes `unknown` after this time, sent or not. Default 10,000. */
   readonly publishTimeoutMs?: number
   /** `stop` waits this long for confirms, and as long again for the broker's goodbye. @default 2,000 */
@@ -108,6 +110,8 @@ class AmqpBroker implements RabbitBroker {
       )
     this.#connections = new ConnectionPair({
       addresses,
+      // A heartbeat in the URL is its owner's choice.
+      toleratesPauses: options.toleratesPauses === true && !/[?&]heartbeat=/.test(url),
       name,
       connectTimeoutMs,
       backoff: this.#backoff,

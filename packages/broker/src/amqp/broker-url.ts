@@ -16,6 +16,8 @@ export interface BrokerAddress {
   readonly tls?: TlsSettings
   /** Heartbeats continue while the event loop is busy. */
   readonly hasHeartbeatThread?: boolean
+  /** The client asks a broker that is silent for this many seconds whether it is still there. */
+  readonly probeS?: number
   /** What the query of the URL asks for. Seconds; bytes. */
   readonly options: { readonly heartbeat: number; readonly frameMax?: number; readonly channelMax?: number }
 }

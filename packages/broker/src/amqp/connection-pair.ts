@@ -27,6 +27,7 @@ export interface ConnectionPairOptions extends Omit<
 > {
   /** At least one. */
   readonly addresses: readonly BrokerAddress[]
+  readonly toleratesPauses: boolean
   /** Declares what consumers and messages need. */
   readonly declare: (session: Session) => Promise<void>
   readonly consume: (session: Session) => void
@@ -34,6 +35,8 @@ export interface ConnectionPairOptions extends Omit<
 }
 
 const shortestPublishingHeartbeatS = 5
+/** RabbitMQ gives up after two silent intervals, and the last beat before a pause may be half an interval old. */
+const patientHeartbeatS = 30
 
 export class ConnectionPair {
   readonly #consuming: ConnectionLoop
@@ -41,13 +44,16 @@ export class ConnectionPair {
   readonly #hasFailover: boolean
 
   constructor(options: ConnectionPairOptions) {
-    const { name, addresses, state, declare, consume, publish, onBlocked } = options
+    const { name, state, declare, consume, publish, onBlocked } = options
+    const addresses = options.toleratesPauses
+      ? options.addresses.map(withPatientHeartbeat)
+      : options.addresses
     const [consuming, publishing] = [new StateCell(), new StateCell()]
     const follow = (): void => state.set(together(consuming.value, publishing.value))
     consuming.onChange(follow)
     publishing.onChange(follow)
     this.#hasFailover = addresses.length > 1
-    const publishingAddresses = addresses.map(withSlowerHeartbeat)
+    const publishingAddresses = options.addresses.map(withSlowerHeartbeat)
     let current = -1
     const followsConsuming = this.#hasFailover || publishingAddresses[0] !== addresses[0]
     consuming.onChange((now) => {
@@ -93,6 +99,13 @@ export class ConnectionPair {
   async stop(graceMs: number): Promise<void> {
     await Promise.all([this.#publishing.stop(graceMs), this.#consuming.stop(graceMs)])
   }
+}
+
+/** Both sides share one interval, so the client must probe to notice a dead broker as soon as before. */
+function withPatientHeartbeat(address: BrokerAddress): BrokerAddress {
+  const { heartbeat } = address.options
+  if (heartbeat === 0 || heartbeat >= patientHeartbeatS) return address
+  return { ...address, probeS: heartbeat, options: { ...address.options, heartbeat: patientHeartbeatS } }
 }
 
 function withSlowerHeartbeat(address: BrokerAddress): BrokerAddress {

@@ -246,6 +246,10 @@ class AmqpDelivery implements Delivery {
     this.#settle('reject')
   }
 
+  isGone(): boolean {
+    return this.#channel?.isAlive !== true
+  }
+
   #settle(how: 'ack' | 'requeue' | 'reject'): void {
     const channel = this.#channel
     this.#channel = null

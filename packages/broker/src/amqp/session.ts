@@ -22,6 +22,9 @@ export class NoAnswer extends Error {
   override readonly name = 'NoAnswer'
 }
 
+/** The probe goes out after the first, and has the others for its answer. */
+const mostSilentTicks = 4
+
 /** One connection to RabbitMQ from its handshake to its end; never revived. */
 export class Session {
   readonly address: BrokerAddress
@@ -71,6 +74,7 @@ export class Session {
         }
         startHeartbeatThread(negotiated.stream, negotiated.heartbeat, logger)
       }
+      if (address.probeS !== undefined) session.#watchSilence(address.probeS * 1_000)
       return session
     } catch (error) {
       if (socket.signal.aborted && !signal.aborted)
@@ -133,6 +137,24 @@ export class Session {
   /** Ends the connection at once. */
   abort(): void {
     this.#socket.abort()
+  }
+
+  /** Silence is counted in timer ticks, so a pause of this process uses up only one. */
+  #watchSilence(intervalMs: number): void {
+    const { stream } = this.#model.connection as unknown as { readonly stream: Socket }
+    let channel: Promise<Channel> | undefined
+    let [bytesRead, silence] = [0, 0]
+    const timer = setInterval(() => {
+      silence = stream.bytesRead === bytesRead ? silence + 1 : 0
+      bytesRead = stream.bytesRead
+      // Any answer will do, and `basic.qos` is the cheapest request.
+      if (silence === 1)
+        (channel ??= this.openChannel()).then((open) => open.prefetch(0)).catch(() => undefined)
+      if (silence < mostSilentTicks) return
+      this.#fault ??= new NoAnswer('the broker has stopped answering')
+      this.abort()
+    }, intervalMs).unref()
+    void this.ended.then(() => clearInterval(timer))
   }
 
   #setBlocked(isBlocked: boolean): void {

@@ -185,7 +185,7 @@ export class Subscription implements Consumer {
     const { queue, onTimeout } = this.#options
     this.#deps.logger.warn(
       { queue, reason, timeout_ms: Math.round(timeoutMs) },
-      "a delivery exceeded RabbitMQ's consumer_timeout, so running work may run twice; raise the timeout",
+      "a delivery exceeded RabbitMQ's consumer_timeout, so running work may run twice",
     )
     onTimeout?.(timeoutMs)
   }

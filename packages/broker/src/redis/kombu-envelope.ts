@@ -4,7 +4,7 @@ import { hasNone, type Mutable } from '@celeriac/celery/protocol'
 import type { Delivery, JsonValue, OutgoingMessage } from '@celeriac/core'
 import { timeToLiveOf } from '../time-to-live.ts'
 
-export type ReceivedMessage = Omit<Delivery, 'queue' | 'ack' | 'requeue' | 'giveBack' | 'reject'>
+export type ReceivedMessage = Omit<Delivery, 'queue' | 'ack' | 'requeue' | 'giveBack' | 'isGone' | 'reject'>
 
 export function encodeEnvelope(message: OutgoingMessage): string {
   const { body } = message

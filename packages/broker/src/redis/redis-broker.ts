@@ -69,7 +69,7 @@ export interface RedisBrokerOptions {
   readonly replyTimeoutMs?: number
   /** `stop` waits this long for confirms and acknowledgements. @default 2,000 */
   readonly stopGraceMs?: number
-  /** The deliveries of a process that died return to their queues after this time. @default 30,000 */
+  /** The deliveries of a process that died return to their queues after this time. @default 45,000 */
   readonly leaseMs?: number
 }
 
@@ -94,7 +94,7 @@ class RedisBroker implements Broker {
   #stopped: Promise<void> | undefined
 
   constructor(options: RedisBrokerOptions) {
-    const { topology, name, leaseMs = 30_000, connectTimeoutMs = 10_000, replyTimeoutMs = 10_000 } = options
+    const { topology, name, leaseMs = 45_000, connectTimeoutMs = 10_000, replyTimeoutMs = 10_000 } = options
     const { server, transport } = parseRedisUrl(options.url, 'the broker URL')
     const logger = (this.#logger = options.logger.child({ component: 'broker' }))
     const settings: ScriptSettings = {

@@ -17,7 +17,7 @@ export interface RedisUpkeepOptions {
 }
 
 /** The lease is renewed this many times within its length. */
-export const renewalsPerLease = 6
+export const renewalsPerLease = 9
 /** Workers look for due and prioritized messages more often than callers, which can be many. */
 const tickMs = { worker: 250, caller: 1_000 }
 

@@ -64,6 +64,8 @@ export interface Delivery extends MessageProperties {
    * Messages that are given back together keep their order. RabbitMQ cannot do this.
    */
   giveBack?(): void
+  /** Tells whether it is settled, or RabbitMQ has taken it back with its channel. */
+  isGone?(): boolean
   /** Not wanted: dead-lettered where the queue has a dead-letter exchange, else dropped. */
   reject(): void
 }

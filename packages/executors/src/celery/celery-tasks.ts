@@ -94,6 +94,7 @@ export async function describeCeleryTasks(
       queues: manifest.consumed,
       isolation: 'process',
       pools: [pool],
+      countsCrashes: true,
       prefetchMultiplier: manifest.prefetch_multiplier || 1_000, // Celery's 0 means no limit.
       timeLimit: manifest.time_limit,
       softTimeLimit: manifest.soft_time_limit,

@@ -56,8 +56,7 @@ export interface CeleriacOptions
   readonly broker: string | Broker
   /**
    * This is a backend or its URL: `postgres://…`, `django+postgres://…`, `redis://…`, `rpc://`, `memory://` or `disabled://`. It is started on
-   * first use and stopped with the application. @default the broker if it is Redis or `memory://`; else the database of
-   * `CELERIAC_DATABASE_URL`; else `rpc://`
+   * first use and stopped with the application. @default the broker if it is Redis or `memory://`; else `rpc://`
    */
   readonly backend?: string | ResultBackend
   /** Makes the store of a `postgres://` backend. @default `createPgTaskResultStore` of `@celeriac/store` */

@@ -34,6 +34,7 @@ import type { Connections } from './connections.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'
 import { resultOfTuple } from './group-result.ts'
 import type { MiddlewareStack } from './middleware.ts'
+import { checkPriority } from './priorities.ts'
 
 export type Callable = Signature<never, unknown> | SignatureLike
 
@@ -135,6 +136,7 @@ export class Caller {
   /** The instance tells a call from the earlier ones with its id, and keeps their revocations from covering it. */
   #prepare(call: Callable, options: SignatureOptions, replacesAt?: Instant): Prepared {
     const node = call instanceof Signature ? checkedNode(call.node) : nodeFromDict(dictOf(call))
+    this.#checkPriorities(node, options)
     if (!hasChosenId(node, options)) return { call, node, options, access: this.#deps.access }
     const instance = createInstance(
       replacesAt ?? this.#deps.connections.revocations.now(),

@@ -33,6 +33,7 @@ import { DeclaredTasks } from './declared-tasks.ts'
 import { EmbeddedWorkers, type EmbeddedWorker, type EmbeddedWorkerOptions } from './embedded-workers.ts'
 import { GroupResult, resultOfTuple } from './group-result.ts'
 import { MiddlewareStack, type Middleware } from './middleware.ts'
+import { checkDefaultPriorities, checkPriority } from './priorities.ts'
 import type { Sendable, SendableKwargs } from './sendable.ts'
 import { Task } from './task.ts'
 import { TaskDeclaration, type TaskDeclarationOptions, type TaskHandler } from './task-declaration.ts'
@@ -64,6 +65,7 @@ export class Celeriac {
   /** Connects to nothing. @throws AppError CONFIG_INVALID; its details list every problem */
   constructor(options: CeleriacOptions) {
     checkOptions(options)
+    checkDefaultPriorities(options)
     this.#configure(options, null)
     const { clock, logger } = this.#connections
     this.control = new ControlClient(
@@ -102,6 +104,7 @@ export class Celeriac {
     options: TaskDeclarationOptions<OutputOf<Schema>> & { readonly durable?: Durable } = {},
   ): Task<Schema, Awaited<Result>> {
     checkTaskOptions(name, options)
+    checkPriority(options.priority, this.#options)
     const declared = { ...this.#options.taskDefaults, ...options }
     const declaration = new TaskDeclaration<Schema, Awaited<Result>>(
       name,
@@ -238,15 +241,15 @@ export class Celeriac {
   }
 
   /**
-   * Drops the messages that wait in queues (default: the default queue) and returns their number. That includes calls
-   * that wait for a limit, and on Redis delayed calls. On RabbitMQ those need the option `delayed`.
+   * Drops the messages that wait in queues (default: the default queue) and returns their number. That includes delayed
+   * calls, and those that wait for a limit or in the outbox.
    */
   async purge(
     queues: readonly string[] = [this.#connections.defaultQueue],
     options: PurgeOptions = {},
   ): Promise<number> {
     const broker = await this.#connections.connectBroker()
-    const deps = { broker, prefix: this.#options.prefix ?? '', limits: this.#limits }
+    const deps = { broker, prefix: this.#options.prefix ?? '', limits: this.#limits, outbox: this.#connections.outbox, declarations: this.#connections.declarations }
     let total = 0
     // One at a time, because each holds the delayed calls of the others while it reads them.
     for (const queue of queues) total += await purgeQueue(queue, options, deps)
@@ -271,6 +274,7 @@ export class Celeriac {
       prefix: this.#options.prefix ?? '',
       countLimited: async (queue) => (await this.#limits.countWaiting(queue)) || none,
       releaseLimited: async (...args) => (await this.#limits.release(...args)) || none,
+      countOutbox: async (queue) => this.#connections.outbox?.count(queue),
       countSleeping: (queue) => this.#limits.journal.countSleeping(queue),
       workers: this.#connections.substitutes === null ? undefined : 1,
     })

@@ -70,6 +70,10 @@ export class Connections {
     )
   }
 
+  get declarations(): DestinationsOptions['declarations'] {
+    return this.#destinationOptions().declarations
+  }
+
   listQueues(): readonly string[] {
     return listAppQueues(this.options, this.defaultQueue, this.#tasks)
   }

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildTopology, createBroker, isRedisUrl, measureBroker, type Topology } from '@celeriac/broker'
+import { buildTopology, createBroker, measureBroker, type Topology } from '@celeriac/broker'
 import { defined } from '@celeriac/celery'
 import { AppError, type Broker } from '@celeriac/core'
 import { createLogger, createMetrics, newId, stopNoticeMs, type Logger } from '@celeriac/runtime'
@@ -79,7 +79,7 @@ export async function startEmbeddedWorker(
   const broker =
     typeof given === 'string'
       ? (inProcess?.createBroker(logger) ??
-        createBroker({ url: given, topology, name, logger, mayBlockEventLoop: true, writesWhenFull: true }))
+        createBroker({ url: given, topology, name, logger, mayBlockEventLoop: true, toleratesPauses: true, writesWhenFull: true }))
       : given
   const connection = broker === given ? null : broker
   const metrics = createMetrics({ processMetrics: false })
@@ -165,7 +165,7 @@ function chooseChildPools(
   const isInMemory = broker?.url === 'memory://'
   if (isInMemory || module === undefined || !canSpawnChildren()) {
     if (isolated.length === 0 && isolation === 'inline')
-      return { countsCrashes: !isInMemory && !isRedisUrl(broker?.url ?? '') }
+      return { countsCrashes: !isInMemory }
     const remedy = isInMemory
       ? "those cannot reach memory://, so use isolation: 'inline', or RabbitMQ or Redis as the broker"
       : canSpawnChildren()
@@ -183,6 +183,7 @@ function chooseChildPools(
   )
   return {
     pools: kinds.map(createPool),
+    countsCrashes: true,
     quarantine: { createPool: () => createPool('process'), directory: null },
   }
 }

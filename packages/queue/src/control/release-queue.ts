@@ -25,8 +25,8 @@ export function createLeaseWait(
   const held = `a worker still holds calls of ${queue}`
   let seconds = 0
   return async () => {
-    if (seconds++ === 0) onStart(`${held}; waiting up to a minute`)
-    if (seconds > 60) throw new AppError('CONFLICT_QUEUE_RESERVED', `${held}; stop it, and release again`)
+    if (seconds++ === 0) onStart(`${held}; waiting up to two minutes`)
+    if (seconds > 120) throw new AppError('CONFLICT_QUEUE_RESERVED', `${held}; stop it, and release again`)
     await sleep(1_000, clock)
   }
 }

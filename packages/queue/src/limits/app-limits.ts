@@ -35,7 +35,7 @@ export interface AppLimitsOptions extends LimitStoreOptions {
   readonly clock?: Clock
 }
 
-const defaultLeaseS = 30
+const defaultLeaseS = 60
 
 /** The limited tasks of an application, and the store that its workers enforce the limits in. @internal */
 export class AppLimits {

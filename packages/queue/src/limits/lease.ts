@@ -28,11 +28,13 @@ export interface LeaseListener {
   onExpired(): void
 }
 
-/**
- * Fractions of the lease. A failing renewal gives up at the latest after `giveUp + retry + timeout`, which leaves the
- * handler a sixth of the lease to end.
- */
-const timing = { renew: 1 / 4, retry: 1 / 12, timeout: 1 / 6, giveUp: 7 / 12 }
+/** A failing renewal gives up so late that only the handler's time to end is left. The default lease outlasts an outage of 35 s. */
+function timingOf(leaseMs: number): Record<'renewMs' | 'retryMs' | 'timeoutMs' | 'giveUpMs', number> {
+  const retryMs = Math.min(leaseMs / 12, 1_000)
+  const timeoutMs = Math.min(leaseMs / 6, 3_000)
+  const endingMs = Math.min(leaseMs / 6, 5_000)
+  return { renewMs: leaseMs / 4, retryMs, timeoutMs, giveUpMs: leaseMs - retryMs - timeoutMs - endingMs }
+}
 
 /** One place under a limit, renewed from its grant until `end`. Times count from the request, so they err early. */
 export class Lease {
@@ -40,6 +42,7 @@ export class Lease {
   readonly #request: LeaseRequest
   readonly #deps: LeaseDeps
   readonly #listener: LeaseListener
+  readonly #timing: ReturnType<typeof timingOf>
   #confirmedAt: Instant
   #renewal: Promise<void> | null = null
   #cancelTimer?: () => void
@@ -51,14 +54,15 @@ export class Lease {
     this.#request = { key: limit.key, max: limit.max, holder, leaseMs }
     this.#deps = deps
     this.#listener = listener
+    this.#timing = timingOf(leaseMs)
     this.#confirmedAt = askedAt
     deps.leases.set(this, this)
-    this.#renewAfter(askedAt + leaseMs * timing.renew - clock.now())
+    this.#renewAfter(askedAt + this.#timing.renewMs - clock.now())
   }
 
   /** Whether enough of the lease is left to start a handler. */
   get isFresh(): boolean {
-    return this.#measureAgeMs() < this.#deps.leaseMs * timing.giveUp
+    return this.#measureAgeMs() < this.#timing.giveUpMs
   }
 
   /** Stops the renewals, and calls `release` when none is under way: one that overtook the release would take the lease again. */
@@ -84,8 +88,8 @@ export class Lease {
   }
 
   #measureAgeMs(): number {
-    const { clock, thread, leaseMs } = this.#deps
-    if (clock.now() - this.#confirmedAt >= leaseMs * timing.renew) thread?.collect()
+    const { clock, thread } = this.#deps
+    if (clock.now() - this.#confirmedAt >= this.#timing.renewMs) thread?.collect()
     return clock.now() - this.#confirmedAt
   }
 
@@ -104,15 +108,15 @@ export class Lease {
     const askedAt = clock.now()
     if (this.#measureAgeMs() >= leaseMs) this.#listener.onExpired()
     const answer = await link
-      .call((store) => store.acquireLease(this.#request), leaseMs * timing.timeout)
+      .call((store) => store.acquireLease(this.#request), this.#timing.timeoutMs)
       .catch(() => null)
     if (this.#isEnded) return
     if (answer?.isGranted === true) {
       this.#confirm(askedAt)
-      return this.#renewAfter(leaseMs * timing.renew)
+      return this.#renewAfter(this.#timing.renewMs)
     }
     if (answer !== null) this.#listener.onExpired()
     if (answer !== null || !this.isFresh) this.#listener.onLost()
-    this.#renewAfter(leaseMs * timing.retry)
+    this.#renewAfter(this.#timing.retryMs)
   }
 }

@@ -64,7 +64,7 @@ export const serviceSettings = {
     env: 'CELERIAC_AMQP_HEARTBEAT_S',
     default: 1,
     description:
-      'Seconds between heartbeats on RabbitMQ connections. Messages held by a frozen or disconnected service are redelivered after two to three intervals. The publishing connection uses at least 5. 0 disables heartbeats; a `heartbeat` in the URL takes precedence.',
+      'Seconds between heartbeats on RabbitMQ connections. Messages held by a frozen or disconnected service are redelivered after two to three intervals, but a worker of plain tasks gets at least 45 seconds. The publishing connection uses at least 5. 0 disables heartbeats; a `heartbeat` in the URL takes precedence.',
   }),
   queuePrefix: setting({
     type: queuePrefixSetting(),

@@ -38,13 +38,11 @@ export class PrefetchRenewal {
     this.#host = host
   }
 
-  /** Call it again with `reportedMs` when the broker has named its timeout. */
-  watch(queue: string, reportedMs?: number): void {
+  /** Call it again with the timeout when that becomes known. */
+  watch(queue: string, timeoutMs = defaultTimeoutMs): void {
     const { broker } = this.#node
     // Neither Redis nor the memory broker has such a timeout.
     if (!broker.isDurable || broker.canDelay === true) return
-    const declaredMs = this.#host.findSpec(queue)?.arguments?.['x-consumer-timeout']
-    const timeoutMs = reportedMs ?? (typeof declaredMs === 'number' ? declaredMs : defaultTimeoutMs)
     const waitMs = timeoutMs * waitingShare
     const intervalMs = Math.min(waitMs / checksPerWait, 10_000)
     clearInterval(this.#timers.get(queue))

@@ -4,8 +4,8 @@
  *   The same goes for a task that the signal of that stop may have ended.
  * - A plain task waits long for a slot. `prefetch-renewal.ts` returns it, which counts once at most.
  * - A worker dies. The broker delivers again up to the delivery limit of the queue, if it has one. The queue of predictions
- *   has none, so they are bounded by {@link mostLostWorkers}. Plain tasks are bounded by `plain/quarantine.ts`,
- *   or by `plain/crash-counter.ts`.
+ *   has none, so they are bounded by {@link mostLostWorkers}. Plain tasks are bounded by `plain/quarantine.ts`
+ *   and by `plain/crash-counter.ts`.
  * - A plain task rejects itself with `requeue`, {@link mostRejections} times at most and later each time. Then it has failed.
  * - The process of a task with `rejectOnWorkerLost` is lost, {@link mostLostProcesses} times at most. Then it has failed.
  * - A malformed message cannot be parked. `parkMalformed` of the broker package bounds that.

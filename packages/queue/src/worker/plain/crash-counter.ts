@@ -1,16 +1,16 @@
 /**
- * A worker without child processes cannot quarantine a poison task, and a classic queue has no delivery limit. The worker
- * therefore republishes each redelivered message with a count of crashes. A crash raises the count of every call that the
- * worker held, so a call with several crashes, a suspect, runs alone. Only the culprit then reaches the limit.
+ * A call that kills its worker comes back together with every other call that the worker held, and a broker's delivery limit
+ * would end them all. The worker therefore republishes each redelivered message with a count of crashes, which restarts the
+ * broker's count. A call with several crashes, a suspect, runs alone. Only the culprit then reaches the limit.
  */
-import { crashesHeader } from '@celeriac/celery'
-import type { Delivery } from '@celeriac/core'
+import { crashesHeader, returnsHeader } from '@celeriac/celery'
+import type { Delivery, OutgoingMessage } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
-import { notedReturns, offerCopy } from '../delivery/redelivery.ts'
+import { copyOf, notedReturns, offerCopy, returnsOf } from '../delivery/redelivery.ts'
 import type { TaskApp } from './app/task-app.ts'
 import type { PlainTask } from './plain-task.ts'
-import { markerName, countedCopyOf, markInBackend, suspiciousReturns } from './quarantine.ts'
+import { markerName, markInBackend, suspiciousReturns } from './quarantine.ts'
 import type { StepDeps } from './settling/step-runner.ts'
 import type { HeldTasks } from './waiting/held-tasks.ts'
 
@@ -22,23 +22,54 @@ const aloneMs = 60_000
 export const isSuspect = (delivery: Delivery): boolean =>
   notedReturns(delivery, crashesHeader) >= suspiciousReturns && StoredCall.of(delivery) === undefined
 
-/** Quorum queues and the limit store count their own redeliveries. */
-export const isClassic = (delivery: Delivery): boolean =>
-  delivery.deliveryCount === 0 && StoredCall.of(delivery) === undefined
+/** Child processes find most culprits with fewer returns than this, and without moving any call to the end of its queue. */
+const returnsWithChildren = 6
+const mostCrashes = 8
+
+/** The broker's count starts at zero in the copy. */
+export const crashCopyOf = (delivery: Delivery): OutgoingMessage =>
+  copyOf(delivery, {
+    [returnsHeader]: returnsOf(delivery, returnsHeader),
+    [crashesHeader]: notedReturns(delivery, crashesHeader) + 1,
+  })
+
+const findDeliveryLimit = ({ queue }: Delivery, app: TaskApp): number =>
+  app.queueDeclarations?.get(queue)?.queues?.[0]?.deliveryLimit ?? Infinity
 
 /** Counting moves a call to the end of its queue. With a shared backend, that begins only if a redelivered call starts twice. */
-export const countsAtStart = (delivery: Delivery, { backend }: TaskApp): boolean =>
-  isSharedBackend(backend) && notedReturns(delivery, crashesHeader) === 0
+export const countsAtStart = (delivery: Delivery, app: TaskApp): boolean =>
+  isSharedBackend(app.backend) &&
+  notedReturns(delivery, crashesHeader) === 0 &&
+  delivery.deliveryCount < Math.min(suspiciousReturns, findDeliveryLimit(delivery, app))
+
+/** Tells whether this return is the call's last. Even a low delivery limit leaves each suspect its turn alone. */
+export const hasCrashedTooOften = (delivery: Delivery, app: TaskApp): boolean =>
+  notedReturns(delivery, crashesHeader) + 1 >=
+  Math.min(mostCrashes, Math.max(findDeliveryLimit(delivery, app) + 1, suspiciousReturns + 2))
 
 export class CrashCounter {
   readonly #held: HeldTasks
   readonly #deps: StepDeps
+  readonly #hasChildren: boolean
   /** Resolves when other tasks may start again. */
   #alone: Promise<void> | null = null
 
-  constructor(held: HeldTasks, deps: StepDeps) {
+  constructor(held: HeldTasks, deps: StepDeps, hasChildren: boolean) {
+    this.#hasChildren = hasChildren
     this.#held = held
     this.#deps = deps
+  }
+
+  /** Tells whether a return of this message counts as a crash. The limit store counts those of its own calls. */
+  counts(delivery: Delivery): boolean {
+    if (StoredCall.of(delivery) !== undefined) return false
+    if (!this.#hasChildren || notedReturns(delivery, crashesHeader) > 0) return true
+    // A classic queue has no count.
+    const { deliveryCount } = delivery
+    return (
+      deliveryCount === 0 ||
+      deliveryCount >= Math.min(returnsWithChildren, findDeliveryLimit(delivery, this.#deps.app))
+    )
   }
 
   /** Sends a second suspect back, and resolves with false if the broker did not take it. Gives null for any other call. */
@@ -54,7 +85,7 @@ export class CrashCounter {
   /** A stop is no crash, so a copy takes the place of the message. The first return is a requeue, which keeps its place. */
   async returnUncounted(task: PlainTask): Promise<void> {
     const [delivery] = task.deliveries
-    if (task.isAcknowledged || task.returns === 0 || !isClassic(delivery)) return
+    if (task.isAcknowledged || task.returns === 0 || !this.counts(delivery)) return
     if (await offerCopy(delivery, this.#deps.publisher)) task.acknowledge('ack')
   }
 
@@ -63,10 +94,13 @@ export class CrashCounter {
     const [[delivery], { app, logger, publisher }] = [task.deliveries, this.#deps]
     const awaitTurn = (): Promise<boolean> | null =>
       this.#awaitTurn(task, lacksSlot)?.then(() => true) ?? null
-    if (!delivery.redelivered || !isClassic(delivery) || !countsAtStart(delivery, app)) return awaitTurn()
+    // The store gives out its calls in the same order each time, so the culprit would always have the first turn.
+    if (this.#isStoredSuspect(task))
+      return this.#deps.patience.pause(Math.random() * pollMs).then(() => awaitTurn() ?? true)
+    if (!delivery.redelivered || !this.counts(delivery) || !countsAtStart(delivery, app)) return awaitTurn()
     return markInBackend(`returned.${markerName(task.call)}`, app.backend, logger).then(
       async (wasStarted) => {
-        if (!wasStarted || !(await publisher.offer(countedCopyOf(delivery)))) return awaitTurn() ?? true
+        if (!wasStarted || !(await publisher.offer(crashCopyOf(delivery)))) return awaitTurn() ?? true
         task.acknowledge('ack')
         return false
       },
@@ -74,9 +108,14 @@ export class CrashCounter {
   }
 
   #awaitTurn(task: PlainTask, lacksSlot: () => boolean): Promise<void> | null {
-    if (this.#alone === null && !isSuspect(task.deliveries[0])) return null
+    if (this.#alone === null && !isSuspect(task.deliveries[0]) && !this.#isStoredSuspect(task)) return null
     if (this.#alone === null) return this.#clear(task, lacksSlot)
     return this.#alone.then(async () => this.#awaitTurn(task, lacksSlot) ?? undefined)
+  }
+
+  #isStoredSuspect({ deliveries: [delivery] }: PlainTask): boolean {
+    const returns = StoredCall.of(delivery)?.claim.returns ?? 0
+    return returns >= (this.#hasChildren ? returnsWithChildren : suspiciousReturns)
   }
 
   /** The first pause also lets the acknowledgements of other suspects reach the broker. */

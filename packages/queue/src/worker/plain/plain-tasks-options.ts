@@ -16,7 +16,7 @@ export interface PlainTasksOptions {
   readonly pools?: readonly TaskPool[]
   /** Where tasks run that may have killed a worker. @default they run like any other */
   readonly quarantine?: QuarantineOptions
-  /** Instead of a quarantine, it counts the returns of a classic queue and parks the task. @default false */
+  /** Runs a call alone if it keeps coming back from dead workers, and parks it if it still does. @default false */
   readonly countsCrashes?: boolean
   /** Tasks at a time. @default the worker's concurrency */
   readonly concurrency?: number

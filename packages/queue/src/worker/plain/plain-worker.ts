@@ -106,7 +106,11 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     },
   }
   readonly #crashes: CrashCounter | undefined = this.options.countsCrashes
-    ? new CrashCounter(this.held, this.#deps)
+    ? new CrashCounter(
+        this.held,
+        this.#deps,
+        this.#quarantine !== undefined || this.options.app.settler !== undefined,
+      )
     : undefined
   readonly #returned = new ReturnedCalls(this.#deps, this.#quarantine, this.#crashes)
   readonly limiter: Limiter | undefined =
@@ -189,6 +193,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   async close(): Promise<void> {
     await Promise.all(this.#pools.all.map((pool) => pool.stop()))
     await this.#quarantine?.stop()
+    await this.running.stop()
     await this.limiter?.close()
     await this.revocations.stop()
     const { app, worker, logger, borrowsServices } = this.options

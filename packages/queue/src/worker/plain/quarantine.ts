@@ -47,16 +47,6 @@ export function countedCopyOf(delivery: Delivery): OutgoingMessage {
   })
 }
 
-/** Resolves with false if the broker did not take the copy. */
-export async function replaceWithCopy(
-  delivery: Delivery,
-  publisher: WorkerNode['publisher'],
-): Promise<boolean> {
-  if ((await publisher.send(countedCopyOf(delivery))) !== 'confirmed') return false
-  delivery.ack()
-  return true
-}
-
 /** Stores a marker in the result backend, and tells whether it was there. An unreachable backend costs only the marker. */
 export async function markInBackend(
   id: string,

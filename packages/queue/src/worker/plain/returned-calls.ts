@@ -1,16 +1,13 @@
 import { parkMalformed } from '@celeriac/broker'
-import { crashesHeader, type TaskCall } from '@celeriac/celery'
-import { AppError, type Delivery } from '@celeriac/core'
+import type { TaskCall } from '@celeriac/celery'
+import { AppError, type Delivery, type OutgoingMessage } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
-import { notedReturns } from '../delivery/redelivery.ts'
-import { countsAtStart, isClassic, type CrashCounter } from './crash-counter.ts'
-import { defaultDeliveryLimit, replaceWithCopy, type Quarantine } from './quarantine.ts'
+import { countsAtStart, crashCopyOf, hasCrashedTooOften, type CrashCounter } from './crash-counter.ts'
+import { countedCopyOf, defaultDeliveryLimit, type Quarantine } from './quarantine.ts'
 import { failParked } from './settling/parked-calls.ts'
 import type { TaskRunDeps } from './task-run.ts'
 
-const mostCrashes = 8
-
-/** Counts and parks the calls that come back after their worker has died, where the broker does not. */
+/** Counts and parks the calls that come back after their worker has died. */
 export class ReturnedCalls {
   readonly #deps: TaskRunDeps
   readonly #quarantine: Quarantine | undefined
@@ -24,15 +21,13 @@ export class ReturnedCalls {
 
   /** Gives null for a delivery that the worker takes as it is. The promise tells whether the delivery is settled. */
   screen(delivery: Delivery, call: TaskCall): Promise<boolean> | null {
-    if (this.#crashes !== undefined)
-      return delivery.redelivered && isClassic(delivery) && !countsAtStart(delivery, this.#deps.app)
-        ? this.#count(delivery)
-        : this.#crashes.turnAway(delivery)
+    if (delivery.redelivered && this.#crashes?.counts(delivery) && !countsAtStart(delivery, this.#deps.app))
+      return this.#count(delivery)
     // A stored call was checked when it came from the broker.
     const isReturned = delivery.redelivered && StoredCall.of(delivery)?.claim.returns !== 0
-    return isReturned && this.#quarantine?.needsCopy(delivery, call)
-      ? replaceWithCopy(delivery, this.#deps.publisher)
-      : null
+    if (isReturned && this.#quarantine?.needsCopy(delivery, call))
+      return this.#replace(delivery, countedCopyOf(delivery))
+    return this.#crashes?.turnAway(delivery) ?? null
   }
 
   /** The broker does not see the returns of a stored call, so its queue's delivery limit is applied here. */
@@ -44,8 +39,15 @@ export class ReturnedCalls {
   }
 
   async #count(delivery: Delivery): Promise<boolean> {
-    if (notedReturns(delivery, crashesHeader) + 1 >= mostCrashes) return this.#park(delivery).then(() => true)
-    return replaceWithCopy(delivery, this.#deps.publisher)
+    if (hasCrashedTooOften(delivery, this.#deps.app)) return this.#park(delivery).then(() => true)
+    return this.#replace(delivery, crashCopyOf(delivery))
+  }
+
+  /** Resolves with false if the broker did not take the copy. */
+  async #replace(delivery: Delivery, copy: OutgoingMessage): Promise<boolean> {
+    if ((await this.#deps.publisher.send(copy)) !== 'confirmed') return false
+    delivery.ack()
+    return true
   }
 
   async #park(delivery: Delivery): Promise<void> {

@@ -1,24 +1,38 @@
+import { AppError } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
+import { MemoryLimitStore } from '../../../src/limits/memory-limit-store.ts'
 import { limitedApp } from '../../limits/limited-app.ts'
 
 it.each([
-  [1, {}],
-  [4, { backend: 'disabled://' }],
+  [1, {}, {}],
+  [4, { backend: 'disabled://' }, {}],
+  [6, { queues: [{ name: 'jobs', type: 'quorum' }], defaultQueue: 'jobs' }, {}],
+  [6, { queues: [{ name: 'jobs', type: 'quorum', deliveryLimit: 2 }], defaultQueue: 'jobs' }, {}],
+  [6, {}, { concurrency: { max: 10 } }],
 ])(
-  'parks only the tasks that kill a worker without children, with %i slots and %j',
-  async (concurrency, options) => {
-    const { createApp, connect, pass, work, app: caller } = await limitedApp()
+  'parks only the tasks that kill a worker without children, with %i slots, %j and %j',
+  async (concurrency, options, limits) => {
+    const { createApp, connect, pass, work, clock, app: caller } = await limitedApp(options)
+    const store = new MemoryLimitStore({ clock })
+    const isLimited = 'concurrency' in limits
     const [ended, parked] = [[] as string[], [] as string[]]
     let [deaths, isAlive] = [0, false]
     for (const name of ['slow', 'crash', 'quick', 'crash too', 'slow too'])
       await caller.sendTask('job', [name])
-    for (let round = 0; round < 60; round++) {
+    for (let round = 0; round < (isLimited ? 600 : 60) && parked.length < 2; round++) {
       if (!isAlive) {
         const broker = await connect()
-        const app = await createApp({ broker, ...options })
         let isDead = false
+        // A dead worker returns nothing to the store.
+        const limitStore = new Proxy(store, {
+          get:
+            (target, name) =>
+            (...args) =>
+              isDead ? Promise.reject(new AppError('STORE_UNAVAILABLE', 'dead')) : target[name](...args),
+        })
+        const app = await createApp({ broker, ...options, ...(isLimited && { limitStore, limitLease: 4 }) })
         const handler = async ([name]) => {
           if (isDead) return
           await work(name.startsWith('slow') ? 2_000 : 100)
@@ -29,6 +43,7 @@ it.each([
           void worker.abort()
         }
         app.task('job', z.tuple([z.string()]), handler, {
+          ...limits,
           onFailure: ([name], error) => parked.push(`${name}: ${error.name}`),
         })
         isAlive = true
@@ -37,7 +52,7 @@ it.each([
       await pass(1_000, 250)
     }
     expect(parked.toSorted()).toEqual(['crash too: WorkerLostError', 'crash: WorkerLostError'])
-    expect([ended.toSorted(), deaths <= 18]).toEqual([['quick', 'slow', 'slow too'], true])
+    expect([ended.toSorted(), deaths <= (isLimited ? 42 : 20)]).toEqual([['quick', 'slow', 'slow too'], true])
   },
 )
 

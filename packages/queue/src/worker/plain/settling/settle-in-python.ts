@@ -11,6 +11,7 @@ import type { StepDeps } from './step-runner.ts'
 type Run = { readonly pid: number; readonly durationMs: number; readonly limitS: number | null }
 type Deps = StepDeps & {
   readonly events: TaskEvents
+  returnUncounted(task: PlainTask): Promise<void> | undefined
   onEnded(task: PlainTask, outcome: SettledOutcome): void
 }
 
@@ -29,6 +30,7 @@ export async function settleInPython(
   if (acknowledgement === 'requeue' && !task.isWorkerStopping && !task.isAcknowledged)
     await deps.delays.returnRejected(task)
   if (outcome === 'failed' && hasWaitedInVain(task)) await parkUnfit(task, deps)
+  if (outcome === 'returned' && task.isWorkerStopping) await deps.returnUncounted(task)
   task.acknowledge(acknowledgement)
   for (const [type, fields] of deps.events.isEnabled ? end.events : [])
     deps.events.send(

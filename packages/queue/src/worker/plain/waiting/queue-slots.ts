@@ -2,6 +2,8 @@ import type { TaskCall } from '@celeriac/celery'
 import type { ConsumeOptions, Delivery, QueueSpec } from '@celeriac/core'
 import type { Limiter } from '../../../limits/limiter.ts'
 import { isSharedBackend } from '../../../result/revocation-records.ts'
+import { DeliveryRenewal, isRejectedCopy } from '../../delivery/delivery-renewal.ts'
+import { markIfReturned } from '../../delivery/holding-queue.ts'
 import type { Room } from '../../delivery/paced-consumer.ts'
 import { PrefetchRenewal } from '../../delivery/prefetch-renewal.ts'
 import { SlotConsumer } from '../../delivery/slot-consumer.ts'
@@ -49,6 +51,16 @@ export abstract class QueueSlots<
     keep: (delivery) => this.onDelivery(delivery),
     track: (work) => this.track(work),
   })
+  protected readonly running = new DeliveryRenewal(this.options, {
+    listRunning: () => this.held.all('active'),
+    onRenewed: () => {
+      this.#hasRenewed ||= this.options.prefetchMultiplier === 1
+      return this.adjusted()
+    },
+    track: (work) => this.track(work),
+  })
+  /** The worker must not fetch ahead, and the broker's prefetch count misses some of its running calls. */
+  #hasRenewed = false
   #isLimitersTurn = false
 
   get startable(): number {
@@ -90,11 +102,14 @@ export abstract class QueueSlots<
 
   protected override async consume(queue: string): Promise<void> {
     await super.consume(queue)
-    if (!this.isStopping) this.#renewal.watch(queue)
+    const declaredMs = this.#findSpec(queue)?.arguments?.['x-consumer-timeout']
+    this.onTimeout(queue, typeof declaredMs === 'number' ? declaredMs : undefined)
   }
 
-  protected override onTimeout(queue: string, timeoutMs: number): void {
-    if (!this.isStopping) this.#renewal.watch(queue, timeoutMs)
+  protected override onTimeout(queue: string, timeoutMs: number | undefined): void {
+    if (this.isStopping) return
+    this.#renewal.watch(queue, timeoutMs)
+    this.running.watch(queue, timeoutMs)
   }
 
   protected override onLost(queue: string): void {
@@ -110,6 +125,10 @@ export abstract class QueueSlots<
     if (this.#pausedQueues.has(queue))
       return this.#needsConsumer(queue) ? { kind: 'steady', prefetch: 1 } : null
     const slots = Math.min(this.concurrency, this.#capped.get(queue)?.limit ?? Infinity)
+    if (this.#hasRenewed && !this.#needsConsumer(queue)) {
+      const free = slots - this.held.all().filter((task) => task.queue === queue).length
+      return free > 0 ? { kind: 'exact', prefetch: free } : null
+    }
     return { kind: 'steady', prefetch: slots * (this.options.prefetchMultiplier ?? 4) }
   }
 
@@ -118,6 +137,8 @@ export abstract class QueueSlots<
   }
 
   protected override onDelivery(delivery: Delivery): void {
+    if (isRejectedCopy(delivery)) return delivery.reject()
+    markIfReturned(delivery)
     const isPaused = this.#pausedQueues.has(delivery.queue)
     if (!this.isTaking || (isPaused && !this.#needsConsumer(delivery.queue))) this.giveBack(delivery, false)
     else if (isPaused) this.#unread.add(delivery)
@@ -151,6 +172,13 @@ export abstract class QueueSlots<
   protected override occupy(task: PlainTask): void {
     this.#count(task.queue, 1)
     super.occupy(task)
+  }
+
+  protected override ended(task: PlainTask): void {
+    super.ended(task)
+    if (!this.#hasRenewed) return
+    this.#hasRenewed = this.held.all('active').some((each) => this.running.isRenewed(each))
+    void this.adjusted()
   }
 
   protected override free(task: PlainTask): void {
