@@ -369,6 +369,16 @@ groups:
           description: The queue is paused, has no worker, or gets calls faster than its workers finish them.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacTaskBacklog.md'
 
+      - alert: CeleriacCallsOverdue
+        expr: sum by (installation, task) (celeriac_plain_tasks_overdue) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Calls of {{ $labels.task }} run far longer than usual'
+          description: They may hang. Each one keeps a slot, and its key if the task has a limit.
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacCallsOverdue.md'
+
       - alert: CeleriacCallsLost
         expr: sum by (installation) (increase(celeriac_background_changes_total{change="calls_lost"}[1h])) > 0
         labels: { severity: warning }

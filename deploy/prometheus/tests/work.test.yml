@@ -550,6 +550,29 @@ tests:
               description: The fleet is full, or operators hang without a time limit.
               runbook_url: docs/operations/runbooks/CeleriacNoFreeSlots.md
 
+  - name: 'CeleriacCallsOverdue fires: a call hangs'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_plain_tasks_overdue{instance="w1:8781", task="sync"}'
+        values: '1x10'
+    alert_rule_test:
+      - alertname: CeleriacCallsOverdue
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, task: sync }
+            exp_annotations:
+              summary: Calls of sync run far longer than usual
+              description: They may hang. Each one keeps a slot, and its key if the task has a limit.
+              runbook_url: docs/operations/runbooks/CeleriacCallsOverdue.md
+
+  - name: 'CeleriacCallsOverdue is quiet: a slow call ends'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_plain_tasks_overdue{instance="w1:8781", task="sync"}'
+        values: '1x3 0x10'
+    alert_rule_test:
+      - { alertname: CeleriacCallsOverdue, eval_time: 6m }
+
   - name: 'CeleriacTaskBacklog fires: nobody consumes the queue'
     interval: 1m
     input_series:

@@ -21,11 +21,11 @@ async function waitForReturn(broker: Broker, level: string, count: number): Prom
 }
 
 /**
- * Deletes the messages that wait in the delay levels for this queue, and returns their number. All queues share the levels,
+ * Deletes the messages that wait in the delay levels whose routing key `isMeant` accepts, and returns their number. All queues share the levels,
  * so every message is read, and the others are returned with their time to live. They only move to lower levels, so the
  * highest goes first. Purge the queue itself afterwards.
  */
-export async function purgeDelayed(broker: Broker, prefix: string, queue: string): Promise<number> {
+export async function purgeDelayed(broker: Broker, prefix: string, isMeant: (routingKey: string) => boolean): Promise<number> {
   if (broker.canDelay === true) return 0
   let purged = 0
   for (const { name } of delayedDeliveryTopology({ prefix }).queues?.toReversed() ?? []) {
@@ -33,7 +33,7 @@ export async function purgeDelayed(broker: Broker, prefix: string, queue: string
     try {
       for (let left = await readDepth(broker, name); left > 0; left -= mostAtOnce)
         for (const delivery of await takeWaiting(broker, name, Math.min(left, mostAtOnce))) {
-          if (undelayedRoutingKey(delivery.routingKey) !== queue) others.push(delivery)
+          if (!isMeant(undelayedRoutingKey(delivery.routingKey))) others.push(delivery)
           else {
             delivery.ack()
             purged += 1

@@ -4,6 +4,7 @@ import {
   delayedDeliveryExchange,
   delayedDeliveryTopology,
   isDelayLevel,
+  topicMatches,
   undelayedRoutingKey,
 } from '@celeriac/broker'
 import {
@@ -30,6 +31,8 @@ export interface Relay extends Target {
   readonly queue: string
   /** The queue deletes itself after this time without use. It is longer than the delay. */
   readonly expiresMs: number
+  /** A quorum queue keeps a call for which the exchange has no queue, and offers it again every few minutes. */
+  readonly type?: 'quorum'
 }
 
 export interface CallMessage extends OutgoingMessage {
@@ -40,13 +43,26 @@ const dayMs = 86_400_000
 /** A relay in use is declared again this often, which restarts its expiry. */
 const relayRenewalMs = 3_600_000
 
-/** Calls with the same target and a similar delay share a relay. */
-export function chooseRelay({ exchange, routingKey }: Target, delayMs: number, prefix: string): Relay {
-  const days = 2 ** Math.ceil(Math.log2(Math.max(1, delayMs / dayMs)))
+const weekMs = 7 * dayMs
+
+/** Gives the start of the names of all relays to this target. */
+export function relayNameStart({ exchange, routingKey }: Target, prefix: string): string {
   const hash = createHash('sha256')
     .update(JSON.stringify([exchange, routingKey]))
     .digest('hex')
-  const queue = `${prefix}celeriac.relay.${hash.slice(0, 24)}.${days}d`
+  return `${prefix}celeriac.relay.${hash.slice(0, 24)}.`
+}
+
+/** Lists the targets to which calls for this queue are addressed: its name, and its declared bindings. */
+export const listTargets = (queue: string, declarations: ReadonlyMap<string, Declaration>): readonly Target[] => [
+  { exchange: '', routingKey: queue },
+  ...(declarations.get(queue)?.bindings ?? []),
+]
+
+/** Calls with the same target and a similar delay share a relay. */
+export function chooseRelay({ exchange, routingKey }: Target, delayMs: number, prefix: string): Relay {
+  const days = 2 ** Math.ceil(Math.log2(Math.max(1, delayMs / dayMs)))
+  const queue = `${relayNameStart({ exchange, routingKey }, prefix)}${days}d`
   return { exchange, routingKey, queue, expiresMs: Math.min(maxTtlMs, (days + 1) * dayMs) }
 }
 
@@ -125,9 +141,13 @@ export class Destinations {
     }
     if (!(await this.declareDelayQueues())) return { ...message, ...target }
     try {
-      if (relay === undefined) await once(this.#prepared, queue, () => this.prepareQueue(queue))
-      else await this.#prepareRelay(relay)
-      return message
+      if (relay === undefined) {
+        await once(this.#prepared, queue, () => this.prepareQueue(queue))
+        return message
+      }
+      const used = this.#isBound(relay) ? relay : toKeepingRelay(relay, clock.now())
+      await this.#prepareRelay(used)
+      return { ...message, routingKey: message.routingKey.slice(0, -queue.length) + used.queue }
     } catch (error) {
       // A refusal would be repeated, but a broken connection comes back.
       if (!isAppError(error) || error.details['reply_code'] === undefined) throw error
@@ -167,6 +187,15 @@ export class Destinations {
     })
   }
 
+  /** Tells whether one of the application's own queues gets the calls to this target. */
+  #isBound({ exchange, routingKey }: Target): boolean {
+    return [...this.#options.declarations.values()].some(({ exchanges: [own] = [], bindings = [] }) => {
+      const matches = ({ routingKey: key }: Target): boolean =>
+        own?.type === 'topic' ? topicMatches(key, routingKey) : own?.type === 'fanout' || key === routingKey
+      return own?.name === exchange && bindings.some(matches)
+    })
+  }
+
   #prepareRelay(relay: Relay): Promise<void> {
     const now = this.#options.clock.now()
     const known = this.#relays.get(relay.queue)
@@ -177,7 +206,7 @@ export class Destinations {
     return done
   }
 
-  async #declareRelay({ queue, exchange, routingKey, expiresMs }: Relay): Promise<void> {
+  async #declareRelay({ queue, exchange, routingKey, expiresMs, type }: Relay): Promise<void> {
     const { broker, prefix } = this.#options
     await this.createQueuesFor({ exchange, routingKey })
     // This binding matches no message. The broker refuses it if the exchange is missing, where the relay would drop calls.
@@ -188,7 +217,7 @@ export class Destinations {
     })
     await broker.declare({
       queues: [
-        { name: queue, type: 'classic', messageTtlMs: 0, expiresMs, deadLetter: { exchange, routingKey } },
+        { name: queue, type: type ?? 'classic', messageTtlMs: 0, expiresMs, deadLetter: { exchange, routingKey } },
       ],
       bindings: [delayedDeliveryBinding(queue, { prefix })],
     })
@@ -196,6 +225,14 @@ export class Destinations {
     broker.undeclare({ queues: [queue] })
   }
 }
+
+/** Declaring a quorum queue again does not restart its expiry, so each week has its own, which outlasts its calls by a week. */
+const toKeepingRelay = (relay: Relay, now: Instant): Relay => ({
+  ...relay,
+  type: 'quorum',
+  queue: `${relay.queue}.${Math.floor(now / weekMs)}`,
+  expiresMs: Math.min(maxTtlMs, relay.expiresMs + 2 * weekMs),
+})
 
 /** Runs the work once per key. After a failure the next caller tries again. */
 function once(done: Map<string, Promise<void>>, key: string, work: () => Promise<void>): Promise<void> {

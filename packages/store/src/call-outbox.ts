@@ -1,4 +1,4 @@
-import { AppError, type CallOutbox, type MarkedTransaction, type OutboxEntry } from '@celeriac/core'
+import { AppError, type CallOutbox, type MarkedTransaction, type OutboxEntry, type OutboxMarks } from '@celeriac/core'
 import type { SQL } from 'drizzle-orm'
 import type { Database, RunScript } from './database.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
@@ -22,6 +22,12 @@ const batchRows = 500
 /** A batch ends with the message that crosses this size. */
 const batchBytes = 16_777_216
 const longestBackoffS = 60
+const mostFound = 10
+
+/** The mark is part of the message, because the application's role may not be allowed to add a column. */
+const markOfRow = `substring(left(message, 64) from '^[{]"broker":"([0-9a-f]+)"')`
+const hasMark = (marks: string): string => `(${markOfRow} is null or coalesce(${markOfRow} = any(${marks}::text[]), true))`
+const isSelected = `exists (select from unnest($1::text[]) as part where strpos(message, part) > 0) and ${hasMark('$2')}`
 
 /** The outbox lives in the application's database, so it is not part of the migrations. */
 export const createPgCallOutbox = (options: PgCallOutboxOptions): CallOutbox =>
@@ -75,7 +81,7 @@ class PgCallOutbox implements CallOutbox {
       `insert into ${this.#table.name} (due_at, message)
        select statement_timestamp() + (entry ->> 'delayMs')::float8 * interval '1 millisecond', entry ->> 'message'
        from json_array_elements($1::text::json) with ordinality as entries (entry, place)
-       where txid_current()::text = $2 and nullif(current_setting('celeriac.last_call', true), '')::bigint >= $3::bigint
+       where txid_current()::text = $2 and nullif(current_setting('celeriac.last_call', true), '')::bigint >= $3::text::bigint
        order by place returning 1`,
       [JSON.stringify(entries), transactionId, String(serial)],
     )
@@ -86,18 +92,18 @@ class PgCallOutbox implements CallOutbox {
       )
   }
 
-  relay(publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>): Promise<number> {
+  relay(publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>, marks: OutboxMarks): Promise<number> {
     const { name } = this.#table
     return this.#script(async (run) => {
       const rows = await run<{ id: string; message: string }>(
         `with due as (
-           select id, due_at, message from ${name} where due_at <= now()
+           select id, due_at, message from ${name} where due_at <= now() and ${hasMark('$2')}
            order by due_at, id limit ${batchRows} for update skip locked
          )
          select id, message
          from (select *, sum(octet_length(message)) over (order by due_at, id) - octet_length(message) as before from due) sized
          where before < $1 order by due_at, id`,
-        [batchBytes],
+        [batchBytes, marks],
       )
       if (rows.length === 0) return 0
       const reasons = await publish(rows.map(({ message }) => message))
@@ -112,6 +118,44 @@ class PgCallOutbox implements CallOutbox {
       )
       return rows.length
     })
+  }
+
+  async listMarks(): Promise<readonly { mark: string; overdueMs: number }[]> {
+    return this.#script((run) =>
+      run(
+        `select mark, (extract(epoch from now() - min(due_at)) * 1000)::float8 as "overdueMs"
+         from (select ${markOfRow} as mark, due_at from ${this.#table.name} where due_at <= now()) due
+         where mark is not null group by mark`,
+      ),
+    )
+  }
+
+  async count(texts: readonly string[], marks: OutboxMarks): Promise<{ due: number; delayed: number }> {
+    const [counts] = await this.#script((run) =>
+      run<{ due: number; delayed: number }>(
+        `select (count(*) filter (where due_at <= now()))::int as due, (count(*) filter (where due_at > now()))::int as delayed
+         from ${this.#table.name} where ${isSelected}`,
+        [texts, marks],
+      ),
+    )
+    return counts ?? { due: 0, delayed: 0 }
+  }
+
+  async find(texts: readonly string[], marks: OutboxMarks): Promise<readonly string[]> {
+    const text = `select message from ${this.#table.name} where ${isSelected} order by id desc limit ${mostFound}`
+    const rows = await this.#script((run) => run<{ message: string }>(text, [texts, marks]))
+    return rows.map(({ message }) => message)
+  }
+
+  async delete(texts: readonly string[], marks: OutboxMarks, withDelayed: boolean): Promise<number> {
+    const [row] = await this.#script((run) =>
+      run<{ deleted: number }>(
+        `with deleted as (delete from ${this.#table.name} where ${isSelected} and ($3 or due_at <= now()) returning 1)
+         select count(*)::int as deleted from deleted`,
+        [texts, marks, withDelayed],
+      ),
+    )
+    return row?.deleted ?? 0
   }
 
   #script<Result>(work: (run: RunScript) => Promise<Result>): Promise<Result> {
@@ -171,6 +215,6 @@ function statementRunner(transaction: object): RunStatement {
     return async (text, params) => rowsIn((await query.call(given, text, [...params])) as Answer)
   throw new AppError(
     'CONFIG_INVALID',
-    'tx must be a pg client or a drizzle transaction, not a pool or a database; transactions of Kysely, Knex, postgres.js and TypeORM work too, and any other can be wrapped as { query: (text, values) => rows }',
+    'tx must be a pg client or a drizzle transaction, not a pool or a database; transactions of Prisma, Kysely, Knex, postgres.js and TypeORM work too, and any other can be wrapped as { query: (text, values) => rows }',
   )
 }

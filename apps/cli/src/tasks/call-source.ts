@@ -85,5 +85,8 @@ export async function withCalls(
   const scheduler = await findScheduler(flags, cli)
   if (scheduler !== null) return work(scheduler, scheduler)
   const { serveFailures } = await import('./journal-calls.ts')
-  return withJournal(flags, (app) => work(serveFailures(app), null))
+  return withJournal(flags, (app) => {
+    if (flags.json !== true) cli.io.err(`reading ${app.source}`)
+    return work(serveFailures(app), null)
+  })
 }

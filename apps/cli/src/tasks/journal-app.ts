@@ -20,6 +20,8 @@ type Settings = LoadedConfig<typeof callConfigSchema> & {
 
 /** An application as the `task` commands reach it without a scheduler. */
 export interface JournalApp {
+  /** Says which store is read. */
+  readonly source: string
   readonly failures: FailureList
   readonly calls: Pick<Celeriac, 'findCall' | 'waiting'>
   findFailure(id: string): Promise<TaskCallView | null>
@@ -50,7 +52,9 @@ export async function openJournalApp(settings: Settings): Promise<JournalApp> {
     replyTo: null,
     broker,
   })
+  const isGuessed = settings.config.import.length === 0 && settings.config.resultBackend === null
   return {
+    source: journal.label + (isGuessed ? '; if the workers use another store, name it with --result-backend or --import' : ''),
     failures,
     calls: app,
     findFailure: (id) => failures.find(id).then((found) => (found ? toCallView(readRecord(found)) : null)),

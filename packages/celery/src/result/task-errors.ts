@@ -1,3 +1,4 @@
+import { shareClass } from '@celeriac/core'
 import { pythonRepr } from '../call/python-repr.ts'
 import type { TaskValue } from '../protocol/task-value.ts'
 
@@ -155,3 +156,7 @@ export const knownErrors = [
   NotRegistered,
   MaxRetriesExceededError,
 ]
+
+shareClass('TaskError', TaskError)
+shareClass('ResultTimeoutError', ResultTimeoutError)
+for (const each of [...knownErrors, Retry, Ignore, Reject]) shareClass(each.python.excType, each)

@@ -1,3 +1,5 @@
+import { shareClass } from '@celeriac/core'
+
 const isoPattern =
   /^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?\s*(Z|[+-]\d{2}(?::?\d{2}(?::?\d{2}(?:\.\d+)?)?)?)?)?$/
 
@@ -63,3 +65,5 @@ export function isoTextOf(date: Date): string | null {
 }
 
 const msToMicros = (end: string): string => (end === 'Z' ? '000+00:00' : '+00:00')
+
+shareClass('IsoDate', IsoDate)

@@ -1,3 +1,4 @@
+import { shareClass } from '@celeriac/core'
 import type { TaggedValue } from '../protocol/task-value.ts'
 
 /** A tagged value keeps the text that Python gives it. Its `parse` returns null for any other text. */
@@ -63,3 +64,9 @@ export class Uuid extends TextValue implements TaggedValue {
 }
 
 export const isTaggedValue = (value: unknown): value is TaggedValue => value instanceof TextValue
+
+shareClass('TextValue', TextValue)
+shareClass('CalendarDate', CalendarDate)
+shareClass('ClockTime', ClockTime)
+shareClass('Decimal', Decimal)
+shareClass('Uuid', Uuid)

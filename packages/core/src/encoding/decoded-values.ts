@@ -2,6 +2,7 @@
  * A value with its form applied, as `decode` gives it in Python. It is for code that takes values apart and builds new
  * ones, such as the editor. It exists only in memory: use `encodeExact` before you store it or send it to another thread.
  */
+import { shareClass } from '../errors/shared-classes.ts'
 import { needsForm, stringifyExact } from './exact-json.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import { exactEntries, exactItems, joinParts, listForm, mappingForm, type Exact } from './value-form.ts'
@@ -25,7 +26,7 @@ export class ExactNumber implements Exact {
   }
 }
 
-const order = Symbol('order')
+const order = Symbol.for('celeriac.order')
 type Ordered = { readonly [order]?: readonly string[] }
 
 /** A mapping that remembers its order. A plain object would move keys such as "10" to the front. Copies forget it. */
@@ -85,3 +86,5 @@ export function findNumber(
 /** JSON text such as 1e999 is read as an infinity, which would be written as null. */
 export const hasOverflow = (decoded: unknown): boolean =>
   findNumber(decoded, (number) => number === Infinity || number === -Infinity) !== undefined
+
+shareClass('ExactNumber', ExactNumber)

@@ -16,6 +16,12 @@ export class AppError extends Error {
     this.details = options.details ?? {}
   }
 
+  /** Goes by the shape, because the application may have another copy and release of the package than its worker. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (this !== AppError) return Function.prototype[Symbol.hasInstance].call(this, value)
+    return value instanceof Error && value.name === 'AppError' && 'retryable' in value && 'details' in value
+  }
+
   get retryable(): boolean {
     return errorCodes[this.code].retryable
   }

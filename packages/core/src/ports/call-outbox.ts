@@ -4,6 +4,12 @@ export interface OutboxEntry {
   readonly delayMs: number
 }
 
+/**
+ * A message that begins with `{"broker":"MARK"` is meant for that broker. An operation sees the messages with these marks and
+ * those without any. With null it sees all.
+ */
+export type OutboxMarks = readonly string[] | null
+
 /** The caller's transaction, as it was when the call was made. */
 export interface MarkedTransaction {
   readonly client: object
@@ -31,5 +37,12 @@ export interface CallOutbox {
    * the broker has, and with a reason otherwise. The former are deleted and the latter postponed. If the process dies
    * first, the batch is due again at once. Resolves with the size of the batch.
    */
-  relay(publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>): Promise<number>
+  relay(publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>, marks: OutboxMarks): Promise<number>
+  /** Lists the marks of the due messages, each with the age of its oldest. */
+  listMarks(): Promise<readonly { readonly mark: string; readonly overdueMs: number }[]>
+  /** This and the following methods select the messages that contain one of the texts. They read the whole table. */
+  count(texts: readonly string[], marks: OutboxMarks): Promise<{ readonly due: number; readonly delayed: number }>
+  /** Gives the newest few. */
+  find(texts: readonly string[], marks: OutboxMarks): Promise<readonly string[]>
+  delete(texts: readonly string[], marks: OutboxMarks, withDelayed: boolean): Promise<number>
 }

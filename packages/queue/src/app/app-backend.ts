@@ -2,7 +2,6 @@ import { isRedisUrl } from '@celeriac/broker'
 import { defined } from '@celeriac/celery'
 import type { Broker } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { readVariable } from '@celeriac/runtime/config'
 import { type BackendContext, type OpenResultStore, backendFromUrl } from '../result/backend-from-url.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import { RpcBackend, type RpcBackendOptions } from '../result/rpc/rpc-backend.ts'
@@ -30,15 +29,9 @@ export function backendOf(options: CeleriacOptions, broker: Broker, logger: Logg
   return backendFromUrl(backend, context)
 }
 
-/**
- * A Redis or memory broker keeps the results too, so callers and workers agree whatever their environment. With another
- * broker, results go to the platform's database if there is one, and back to the caller otherwise.
- */
-export const defaultBackendUrl = ({ broker }: CeleriacOptions): string => {
-  if (typeof broker === 'string' && (isRedisUrl(broker) || broker === 'memory://')) return broker
-  const url = readVariable(process.env, 'CELERIAC_DATABASE_URL')
-  return url === undefined || url === '' ? 'rpc://' : url
-}
+/** It follows from the broker alone, so callers and workers agree whatever their environment. */
+export const defaultBackendUrl = ({ broker }: CeleriacOptions): string =>
+  typeof broker === 'string' && (isRedisUrl(broker) || broker === 'memory://') ? broker : 'rpc://'
 
 /** Loaded on demand: with another backend an application needs no database driver. */
 const openPgResultStore: OpenResultStore = async (options) => {

@@ -16,7 +16,7 @@ export interface CallOptions {
   /** With `routingKey`, instead of a queue. */
   readonly exchange?: string
   readonly routingKey?: string
-  /** 0 … 255, higher first; for queues that have priorities. */
+  /** On RabbitMQ 0 to 255, higher first, in queues that have priorities. On Redis 0 to 9, lower first. */
   readonly priority?: number
   /** From now on. The message waits at the broker, not in a worker. */
   readonly countdown?: number

@@ -21,6 +21,8 @@ export const taskInfoSchema = z.looseObject({
   acknowledged: z.boolean().nullish(),
   delivery_info: deliveryInfoSchema.nullish(),
   worker_pid: z.number().nullish(),
+  /** It has run far longer than its task usually does. */
+  overdue: z.boolean().optional(),
 })
 export type TaskInfo = z.output<typeof taskInfoSchema>
 

@@ -9,7 +9,7 @@ import { createLeaseWait, type LeaseWait } from './release-queue.ts'
 
 /** The calls of one queue. A count that nobody can give is null. */
 export interface QueueCounts {
-  /** Calls that are due and wait for a slot, in the broker or prefetched by a worker. */
+  /** Calls that are due and wait for a slot, in the outbox or the broker, or prefetched by a worker. */
   readonly waiting: number | null
   /** Calls that are not due yet. RabbitMQ cannot count them by queue. */
   readonly delayed: number | null
@@ -28,6 +28,7 @@ export interface QueueHandleDeps {
   /** Gives null where the application's limit store is unknown. */
   readonly countLimited?: ((queue: string) => Promise<number | null>) | undefined
   readonly releaseLimited?: (queue: string, broker: Broker, wait: LeaseWait) => Promise<number | null>
+  readonly countOutbox?: (queue: string) => Promise<{ readonly due: number; readonly delayed: number } | undefined>
   readonly countSleeping?: (queue: string) => Promise<number>
   /** The number of workers, if it is known. Otherwise their answers are awaited for a second. */
   readonly workers?: number | undefined
@@ -73,20 +74,21 @@ export class QueueHandle {
   /** Asks the broker and the workers, which takes a second. A call that moves meanwhile may be missed or counted twice. */
   async counts(): Promise<QueueCounts> {
     const broker = await this.#deps.broker()
-    const [depths, delayed, stored, sleeping, held] = await Promise.all([
+    const [depths, delayed, stored, sleeping, held, outbox] = await Promise.all([
       broker.depths([this.name, this.#marker]),
       broker.countDelayed?.(this.name),
       this.#deps.countLimited?.(this.name).catch(() => null),
       this.#deps.countSleeping?.(this.name).catch(() => null),
       this.#ask('queue_counts', heldSchema),
+      this.#deps.countOutbox?.(this.name),
     ])
     const depth = depths.find(({ queue }) => queue === this.name)
     const total = (kind: 'running' | 'waiting' | 'delayed'): number => sum(held.map((each) => each[kind]))
     // All workers read the same limit store.
     const limited = [stored, ...held.map((each) => each.limited)].filter((each) => typeof each === 'number')
     return {
-      waiting: depth?.isUnreachable === true ? null : (depth?.messages ?? 0) + total('waiting'),
-      delayed: delayed === undefined ? null : delayed + total('delayed'),
+      waiting: depth?.isUnreachable === true ? null : (depth?.messages ?? 0) + total('waiting') + (outbox?.due ?? 0),
+      delayed: delayed === undefined ? null : delayed + total('delayed') + (outbox?.delayed ?? 0),
       limited: limited.length === 0 ? null : Math.max(...limited),
       running: held.length < Math.min(1, depth?.consumers ?? 0) ? null : total('running'),
       ...(sleeping ? { sleeping } : {}),

@@ -1,4 +1,5 @@
 /** A durable handler may run in a child process, so it exchanges only plain data with its worker. */
+import { shareClass } from '@celeriac/core'
 import { Ignore, TaskError, type SignatureDict, type TaskFailure } from '@celeriac/celery'
 import type { ErrorFields } from './error-fields.ts'
 import type { Change } from './value-changes.ts'
@@ -151,4 +152,7 @@ export class Suspended extends Ignore {
 }
 
 /** It is true on a recorded error that `retryFor` has matched, and false if its step has used up its own retries. */
-export const retriedMark = Symbol('retried')
+export const retriedMark = Symbol.for('celeriac.retried')
+
+shareClass('StepError', StepError)
+shareClass('Suspended', Suspended)

@@ -50,6 +50,12 @@ export class AppJournal {
     return typeof location === 'string' || location instanceof MemoryLimitStore
   }
 
+  /** Names the store's server and database for people, without credentials. */
+  get label(): string {
+    const { location } = this.#options()
+    return typeof location === 'string' ? location.replaceAll(/(?<=\/\/)[^;]*@|\?[^;]*/g, '') : 'a custom store'
+  }
+
   /** The store, if it is in this process. */
   get inMemory(): MemoryJournalStore | null {
     const { location, clock } = this.#options()

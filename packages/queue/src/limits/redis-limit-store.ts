@@ -6,7 +6,7 @@ import {
   type RedisClient,
   type RedisServer,
 } from '@celeriac/broker'
-import {
+import { shareClass,
   AppError,
   type LeaseAnswer,
   type LeaseRequest,
@@ -211,3 +211,5 @@ async function readInfo(
   const info = await client.info(section).catch(() => '')
   return new RegExp(`^${name}:(.*)$`, 'm').exec(info)?.[1]
 }
+
+shareClass('RedisLimitStore', RedisLimitStore)

@@ -107,12 +107,13 @@ async function readStores(id: string, reader: Reader, deps: LookupDeps): Promise
   const { connections, limits } = deps
   const { journal } = limits
   const backend = connections.backend.name === 'disabled' ? null : await connections.startedBackend.get()
-  const [metas, lined, failure, parked, durable] = await Promise.all([
+  const [metas, lined, failure, parked, durable, unsent] = await Promise.all([
     backend?.find([id, callRecordIdOf(id)]),
     limits.readCalls(id),
     journal.isAvailable ? openFailures(deps).find(id) : undefined,
     journal.isAvailable ? readWaits(journalPrefixOf(id), '', reader, deps) : undefined,
     describeDurableCall(journal, id),
+    connections.outbox?.find(id),
   ])
   const [meta, record] = [metas?.get(id), metas?.get(callRecordIdOf(id))]
   const recorded = record && ofRecord(id, record, reader)
@@ -129,6 +130,7 @@ async function readStores(id: string, reader: Reader, deps: LookupDeps): Promise
       .filter(hasEnded),
     ...(failure ? [{ ...ofFailure(failure, reader), isCertain: !mayHideSuccess }] : []),
     ...(parked?.sightings ?? []),
+    ...(unsent ?? []).map((message) => ofMessage({ ...message, queue: message.routingKey, isHeld: false }, reader)),
     ...(lined ?? [])
       .map((each) => ofLinedCall(each, reader))
       .toSorted((a, b) => Number(b.isCertain) - Number(a.isCertain)),

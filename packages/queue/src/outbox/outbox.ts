@@ -22,13 +22,14 @@ import { parsePostgresUrl } from '@celeriac/runtime/config'
 import { z } from 'zod'
 import { OnFirstUse } from '../app/on-first-use.ts'
 import { ownConnection } from '../app/own-connection.ts'
-import { Destinations, type CallMessage, type DestinationsOptions } from '../destinations.ts'
-import { readStoredCall, toOutboxEntry } from './stored-call.ts'
+import { Destinations, listTargets, type CallMessage, type DestinationsOptions } from '../destinations.ts'
+import { BrokerMarks } from './broker-marks.ts'
+import { idText, readStoredCall, targetText, toOutboxEntry } from './stored-call.ts'
 
 export interface OutboxOptions {
   /** The application's own database. */
   readonly url: string
-  /** Applications on different brokers need different tables. @default `celeriac_outbox` */
+  /** @default `celeriac_outbox` */
   readonly table?: string
 }
 
@@ -56,6 +57,7 @@ export class Outbox {
   readonly #table: OnFirstUse<CallOutbox>
   readonly #broker: Broker
   readonly #destinations: Destinations
+  readonly #marks: BrokerMarks
   #relaying: Promise<void> | null = null
   #isStopping = false
   /** The stop has waited long enough, so the broker must not be connected again. */
@@ -71,6 +73,7 @@ export class Outbox {
     this.#deps = deps
     this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger) : broker
     this.#destinations = new Destinations({ ...deps, broker: this.#broker })
+    this.#marks = new BrokerMarks(deps, () => this.#connect())
     this.#table = new OnFirstUse(async () => {
       const { createPgCallOutbox } = await import('@celeriac/store/queue')
       const opened = createPgCallOutbox({
@@ -98,11 +101,27 @@ export class Outbox {
     const now = clock.now()
     await table.add(
       transaction,
-      messages.map((message) => toOutboxEntry(message, now, prefix)),
+      messages.map((message) => toOutboxEntry(message, now, prefix, this.#marks.own)),
     )
     this.#hasAdded = true
     this.start()
     if (!this.#isFailing) this.#hurry()
+  }
+
+  /** Counts the committed calls for this queue. @throws AppError STORE_UNAVAILABLE */
+  async count(queue: string): ReturnType<CallOutbox['count']> {
+    return (await this.#table.get()).count(this.#textsOf(queue), this.#marks.accepted)
+  }
+
+  /** Gives the messages of the committed calls with this id. @throws AppError STORE_UNAVAILABLE */
+  async find(id: string): Promise<readonly OutgoingMessage[]> {
+    const texts = await (await this.#table.get()).find([idText(id)], this.#marks.accepted)
+    return texts.flatMap((text) => readStoredCall(text) ?? []).filter(({ correlationId }) => correlationId === id)
+  }
+
+  /** Deletes the committed calls for this queue, and gives their number. @throws AppError STORE_UNAVAILABLE */
+  async purge(queue: string, withDelayed: boolean): Promise<number> {
+    return (await this.#table.get()).delete(this.#textsOf(queue), this.#marks.accepted, withDelayed)
   }
 
   /** Starts the relay, which outlives any outage. Idempotent. */
@@ -126,6 +145,10 @@ export class Outbox {
     await table?.stop()
     this.#relaying = null
     this.#isStopping = this.#isCutOff = this.#isFailing = this.#hasAdded = false
+  }
+
+  #textsOf(queue: string): readonly string[] {
+    return listTargets(queue, this.#deps.declarations).map(targetText)
   }
 
   /** Resolves with false if the database or the broker has failed. */
@@ -177,6 +200,8 @@ export class Outbox {
 
   async #relay(): Promise<number> {
     const table = await this.#table.get()
+    if (this.#hasAdded) await this.#marks.declare()
+    await this.#marks.findAliases(table)
     return table.relay(async (texts) => {
       const messages = texts.map(readStoredCall)
       const readable = messages.filter((message) => message !== null)
@@ -190,14 +215,18 @@ export class Outbox {
         throw new AppError('BROKER_UNAVAILABLE', 'the broker did not confirm the calls')
       const outcomeOf = new Map(readable.map((message, index) => [message, outcomes[index]]))
       return messages.map((message) => this.#explain(message, message && outcomeOf.get(message)))
-    })
+    }, this.#marks.accepted)
+  }
+
+  async #connect(): Promise<Broker> {
+    if (this.#isCutOff) throw new AppError('BROKER_UNAVAILABLE', 'the application is stopping')
+    if (typeof this.#deps.broker === 'string') await this.#broker.start()
+    return this.#broker
   }
 
   /** A queue that does not exist yet is created, as for any other call. */
   async #publish(messages: readonly OutgoingMessage[]): Promise<readonly (PublishOutcome | undefined)[]> {
-    if (this.#isCutOff) throw new AppError('BROKER_UNAVAILABLE', 'the application is stopping')
-    if (typeof this.#deps.broker === 'string') await this.#broker.start()
-    const outcomes = await this.#broker.publish(messages)
+    const outcomes = await (await this.#connect()).publish(messages)
     const unroutable = messages.filter((_, index) => outcomes[index] === 'unroutable')
     if (unroutable.length === 0) return outcomes
     // A queue that cannot be created must not hold up the calls for other queues.

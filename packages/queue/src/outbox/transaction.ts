@@ -2,7 +2,7 @@ import type { MarkedTransaction } from '@celeriac/core'
 
 /**
  * A `pg` client on which a transaction has begun, or anything else with such a `query`, as TypeORM has it. Or the
- * transaction that Drizzle, Kysely, Knex or postgres.js passes to its callback.
+ * transaction that Prisma, Drizzle, Kysely, Knex or postgres.js passes to its callback.
  */
 export type Transaction =
   | { query(text: string, values: string[]): Promise<unknown> }
@@ -10,6 +10,7 @@ export type Transaction =
   | { readonly isTransaction: true; executeQuery: unknown }
   | { isCompleted(): boolean; raw: unknown }
   | { savepoint: unknown; unsafe: unknown }
+  | { $queryRawUnsafe: unknown }
 
 type Rows = readonly { readonly id: string }[]
 
@@ -28,8 +29,9 @@ export function markTransaction(transaction: Transaction): MarkedTransaction {
   const run = given.execute ?? given.query
   const ask = async (): Promise<string> => {
     if (typeof run !== 'function') return ''
-    const answer = run.call(client, text) as Promise<Rows | { readonly rows: Rows }>
-    // Drizzle runs a statement only once `then` is called, which `await` would do a moment later.
+    // Drizzle's `execute` takes no values.
+    const answer = (run === given.query ? run.call(client, text, []) : run.call(client, text)) as Promise<Rows | { readonly rows: Rows }>
+    // Drizzle and Prisma run a statement only once `then` is called, which `await` would do a moment later.
     return answer.then((rows) => ('rows' in rows ? rows.rows : rows)[0]?.id ?? '')
   }
   const id = ask()
@@ -41,17 +43,20 @@ export function markTransaction(transaction: Transaction): MarkedTransaction {
 interface OtherClient {
   readonly isTransaction?: boolean
   readonly savepoint?: unknown
+  readonly $queryRawUnsafe?: (text: string, ...values: readonly string[]) => unknown
   readonly executeQuery?: (query: object) => unknown
   readonly raw?: (text: string, values: readonly unknown[]) => unknown
   readonly unsafe?: (text: string, values: readonly string[]) => unknown
 }
 
-/** Gives the transactions of Kysely, Knex and postgres.js the `query` of pg. Their pools stay as they are, and are refused. */
+/** Gives the transactions of Prisma, Kysely, Knex and postgres.js the `query` of pg. Their pools stay as they are, and are refused. */
 function withQuery(transaction: Transaction): object {
-  const { isTransaction, savepoint, executeQuery, raw, unsafe } = Object(transaction) as OtherClient
+  const { isTransaction, savepoint, executeQuery, raw, unsafe, $queryRawUnsafe } = Object(transaction) as OtherClient
   const adapt = (run: (text: string, values: readonly string[]) => unknown): object => ({
     query: (text: string, values: readonly string[] = []) => run(text, values),
   })
+  // Prisma comes first, because it has a property for each model, whatever its name.
+  if ($queryRawUnsafe !== undefined) return adapt((text, values) => $queryRawUnsafe.call(transaction, text, ...values))
   if (isTransaction === true && executeQuery !== undefined)
     return adapt((sql, parameters) => {
       const query = { kind: 'RawNode', sqlFragments: [sql], parameters: [] }

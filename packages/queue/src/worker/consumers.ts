@@ -68,6 +68,7 @@ export class Consumers {
     registry.onExpose(() => {
       meters.collect()
       if (this.plain) metrics.active.set(this.plain.slots.active)
+      for (const [task, count] of this.plain?.overdue.count() ?? []) metrics.overdue.set({ task }, count)
     })
   }
 

@@ -69,3 +69,9 @@ test('options that reach beyond the process are refused', async () => {
     'cannot reach memory://',
   )
 })
+
+test('on RabbitMQ, the default backend does not depend on the environment of each process', async () => {
+  vi.stubEnv('CELERIAC_DATABASE_URL', 'postgres://127.0.0.1:1/platform')
+  const app = new Celeriac({ broker: 'amqp://127.0.0.1:1' })
+  expect((await app.forWorker()).backend.name).toBe('rpc')
+})

@@ -12,18 +12,17 @@ afterEach(() => {
   vi.unstubAllEnvs()
 })
 
-/** An application that names no backend, and its worker, on a machine of the platform. */
+/** An application and its worker. */
 async function start() {
   const database = await createTestDatabase()
   onTestFinished(() => database.drop())
-  vi.stubEnv('CELERIAC_DATABASE_URL', database.url)
   const topology = buildTopology()
   const server = createMemoryServer({ topology, clock: systemClock })
   const anApp = async () => {
     const broker = createMemoryBroker({ server })
     await broker.start()
     onTestFinished(() => broker.stop())
-    const app = new Celeriac({ broker })
+    const app = new Celeriac({ broker, backend: database.url })
     onTestFinished(() => app.stop())
     return { app, broker }
   }

@@ -249,3 +249,66 @@ test('what is no transaction is refused, and so is a transaction without an outb
   )
   expect(() => createApp({ outbox: 'mysql://db/shop' })).toThrow('options are invalid')
 })
+
+test('applications that share a table but not a broker each relay their own calls', async () => {
+  const [redis, other] = await Promise.all([useTestRedis(), useTestRedis()])
+  onTestFinished(() => Promise.all([redis.close(), other.close()]))
+  const brokerOf = ({ url, keyPrefix }) => ({ broker: `${url}?global_keyprefix=${keyPrefix}`, prefix: '' })
+  const { app, echo, createApp, rows } = setup(brokerOf(redis))
+  const stranger = createApp(brokerOf(other))
+  const tx = await begin()
+  await echo.applyAsync({ args: ['own'], tx })
+  await app.stop()
+  await stranger.echo.applyAsync({ args: ['other'], tx })
+  await tx.query('commit')
+  await expect.poll(async () => (await rows()).length, long).toBeLessThan(2)
+  expect(await stranger.app.purge()).toBe(1)
+  await app.start()
+  await expect.poll(rows, long).toEqual([])
+  expect(await app.purge()).toBe(1)
+})
+
+test('a process that knows the broker under another address relays its calls too', async () => {
+  const { proxy, url } = await TcpProxy.before(rabbit.url)
+  onTestFinished(() => proxy.close())
+  const { app, createApp, ran } = setup()
+  const writer = createApp({ broker: url })
+  const tx = await begin()
+  await writer.echo.applyAsync({ args: ['left behind'], tx })
+  await writer.app.stop()
+  await tx.query('commit')
+  await app.worker()
+  await expect.poll(() => ran, long).toEqual(['left behind'])
+})
+
+test('a delayed call in the outbox is counted, found and purged', async () => {
+  const redis = await useTestRedis()
+  onTestFinished(() => redis.close())
+  const { app, echo, rows } = setup({ broker: `${redis.url}?global_keyprefix=${redis.keyPrefix}`, prefix: '' })
+  const tx = await begin()
+  const { id } = await echo.applyAsync({ args: ['later'], countdown: 3_600, tx })
+  await echo.applyAsync({ args: ['kept'], countdown: 3_600, queue: 'other', tx })
+  await tx.query('commit')
+  expect(await app.queue().counts()).toMatchObject({ delayed: 1, waiting: 0 })
+  expect(await app.findCall(id)).toMatchObject({ state: 'delayed', isCertain: true, task: 'echo', queue: 'celery' })
+  expect(await app.purge(undefined, { delayed: false })).toBe(0)
+  expect(await app.purge()).toBe(1)
+  expect(await rows()).toHaveLength(1)
+})
+
+test("Prisma's transaction works as it is, and a wrapper always gets a list of values", async () => {
+  const { app, echo, ran } = setup()
+  await app.worker()
+  const client = await begin()
+  const run = async (text, ...values) => (await client.query(text, values)).rows
+  // Prisma runs a statement only once `then` is called, and has a property for each model, whatever its name.
+  const prisma = {
+    query: { findMany() {} },
+    // oxlint-disable-next-line unicorn/no-thenable
+    $queryRawUnsafe: (...args) => ({ then: (...handlers) => run(...args).then(...handlers) }),
+  }
+  await echo.applyAsync({ args: ['prisma'], tx: prisma })
+  await echo.applyAsync({ args: ['wrapped'], tx: { query: (text, values) => run(text, ...values) } })
+  await client.query('commit')
+  await expect.poll(() => ran, long).toEqual(['prisma', 'wrapped'])
+})

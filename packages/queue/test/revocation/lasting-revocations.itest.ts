@@ -54,18 +54,18 @@ test.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)(
   },
 )
 
-test('on RabbitMQ, a purge can delete the delayed calls of its queue, and those of others still run', async () => {
+test('on RabbitMQ, a purge deletes the delayed calls of its queue, and those of others still run', async () => {
   const options = await openServers('RabbitMQ with Redis')
   const { app, note, ran } = notingApp(options)
   const queue = `${options.prefix}purged`
   onTestFinished(() => deleteQueue(options, queue))
   const kept = await note.applyAsync({ args: ['kept'], countdown: 2 })
   for (const countdown of [2, 3_600]) await note.applyAsync({ args: ['purged'], queue, countdown })
-  expect([await app.purge([queue], { delayed: true }), await app.purge([queue], { delayed: true })]).toEqual([
+  expect([await app.purge([queue]), await app.purge([queue])]).toEqual([
     2, 0,
   ])
   await app.applyMany(Array.from({ length: 500 }, () => note.si('purged').set({ queue, countdown: 3_600 })))
-  expect(await app.purge([`${options.prefix}unused`, queue], { delayed: true })).toBe(500)
+  expect(await app.purge([`${options.prefix}unused`, queue])).toBe(500)
   await app.worker()
   expect([await kept.get({ timeout }), ran]).toEqual(['kept', ['kept']])
 })

@@ -1,8 +1,7 @@
-import { isRedisUrl } from '@celeriac/broker'
+import { Option } from 'commander'
 import { printResult, type AddCommands } from '../../cli.ts'
 import { usageFault } from '../../cli-fault.ts'
-import { requireBrokerUrl, taskClientConfigSchema } from '../../broker-config.ts'
-import { readSettings } from '../../config.ts'
+import { taskClientConfigSchema } from '../../broker-config.ts'
 import { defineCommand } from '../../define-command.ts'
 import { renderTable, type Column } from '../../output/table.ts'
 import { withTaskApp } from '../../tasks/task-app.ts'
@@ -27,17 +26,15 @@ export const purgeCommand: AddCommands = (program, { io }) => {
     .settings(taskClientConfigSchema)
     .argument('<queues...>', 'queue names, including the prefix')
     .option('-f, --force', 'confirm the deletion, which cannot be undone')
-    .option(
-      '--delayed',
-      'on RabbitMQ, also delete delayed and rate-limited calls; this reads the delayed calls of all queues',
-    )
+    .option('--no-delayed', 'on RabbitMQ, keep delayed and rate-limited calls; finding them reads those of all queues')
+    .addOption(new Option('--delayed').hideHelp())
     .action(async (queues: readonly string[], flags: PurgeFlags) => {
       if (flags.force !== true)
         throw usageFault(
           `this permanently deletes the messages in ${queues.join(', ')}; pass --force to confirm`,
         )
       let hasWorkers = true
-      const delayed = flags.delayed === true
+      const delayed = flags.delayed !== false
       const purged = await withTaskApp({ ...flags }, async (app) => {
         const rows: { queue: string; messages: number }[] = []
         for (const queue of new Set(queues)) {
@@ -49,11 +46,6 @@ export const purgeCommand: AddCommands = (program, { io }) => {
         return rows
       })
       printResult(io, flags, { queues: purged }, () => renderTable(columns, purged, io))
-      const url = requireBrokerUrl(await readSettings(taskClientConfigSchema, { ...flags }))
-      if (flags.json !== true && !delayed && !isRedisUrl(url))
-        io.err(
-          'delayed and rate-limited calls remain in RabbitMQ and will run; revoke them to prevent that, or pass --delayed',
-        )
       if (flags.json !== true && !hasWorkers)
         io.err(
           "no worker answered, so calls that wait in the application's limit store may remain; call app.purge() to delete those",

@@ -57,6 +57,12 @@ export const plainTaskMetricTable = {
     name: 'plain_tasks_active',
     help: 'Plain tasks that are currently running.',
   },
+  overdue: {
+    type: 'gauge',
+    name: 'plain_tasks_overdue',
+    help: "Running calls without a time limit that have taken ten times their task's usual time and over a minute, or an hour if no call of the task has ended on this worker.",
+    labels: { task: 'open' },
+  },
   delayed: {
     type: 'counter',
     name: 'plain_tasks_delayed_total',

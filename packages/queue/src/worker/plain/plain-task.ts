@@ -30,6 +30,8 @@ export class PlainTask extends ReceivedTask {
   running: RunningJob | null = null
   /** It runs in a child process because it may have killed a worker. */
   isQuarantined = false
+  /** It has run far longer than its task usually does. */
+  isOverdue = false
   /** Null for a task without limits across the fleet. */
   limited: TaskLimitState | null = null
   /** The value of `leftHeader`, if this worker leaves the durable call to a worker with other code. */
@@ -148,6 +150,7 @@ export class PlainTask extends ReceivedTask {
       ...(isUnread(this.call) && { args: this.call.argsrepr ?? null, kwargs: this.call.kwargsrepr ?? null }),
       delivery_info: { exchange, routing_key: this.queue, priority, redelivered: this.returns > 0 },
       worker_pid: this.running?.pid ?? null,
+      ...(this.isOverdue && { overdue: true }),
     }
   }
 }

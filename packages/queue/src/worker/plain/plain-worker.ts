@@ -1,5 +1,6 @@
 import { decodeTaskCall, type TaskCall } from '@celeriac/celery'
 import type { AppError, Delivery, JsonObject } from '@celeriac/core'
+import type { Loop } from '@celeriac/runtime'
 import { Destinations } from '../../destinations.ts'
 import { DurableCalls } from '../../durable/durable-calls.ts'
 import { findTags } from '../../history/call-input.ts'
@@ -10,6 +11,7 @@ import { identifyReceived } from '../../identity/identify-calls.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
+import { deleteExpiredResults } from '../../result/expired-results.ts'
 import { RevokedFilters, type RevokedFilter } from '../../revocation/call-filter.ts'
 import { StoredRevocations } from '../../revocation/stored-revocations.ts'
 import { resentHeader } from '../../schedules/scheduled-call.ts'
@@ -31,6 +33,7 @@ import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './waiting/postponed-tasks.ts'
 import { CrashCounter, isSuspect } from './crash-counter.ts'
+import { OverdueCalls } from './overdue-calls.ts'
 import { Quarantine } from './quarantine.ts'
 import { ReturnedCalls } from './returned-calls.ts'
 import { QueueSlots } from './waiting/queue-slots.ts'
@@ -73,6 +76,12 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   readonly timeLimits = new Map<string, TimeLimits>()
   readonly autoscaler =
     this.options.autoscale && new Autoscaler(this, this.options.clock, this.options.autoscale)
+  readonly overdue = new OverdueCalls({
+    ...this.options,
+    listUnlimited: () =>
+      this.executing.values().filter((each) => findTimeLimits(each, this.timeLimits.get(each.name), this.options).hard === null),
+  })
+  #cleanUp: Loop | undefined
   readonly #pools = new WorkerPools(this.options)
   readonly #postponed = new PostponedTasks()
   readonly #quarantine =
@@ -95,6 +104,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     writer: new ResultWriter(this.options.app.backend, this.options.patience),
     onExecuted: (received, durationMs) => {
       this.options.meters.executed(received, durationMs)
+      if (received.startedAt !== null) this.overdue.noteEnded(received, durationMs)
       this.free(received)
     },
     onEnded: (received, outcome) => {
@@ -175,6 +185,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await this.durable?.start()
     await this.revocations.start()
     this.options.app.outbox?.start()
+    this.#cleanUp = deleteExpiredResults(this.options.app.backend, this.options.clock, this.options.logger)
     await this.options.app.hooks?.start({ name: this.options.worker })
     await this.resize(this.concurrency)
     await this.#deps.delays.declare(this.#deps.destinations)
@@ -194,6 +205,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await Promise.all(this.#pools.all.map((pool) => pool.stop()))
     await this.#quarantine?.stop()
     await this.running.stop()
+    this.overdue.stop()
+    // A large backlog of expired results must not hold up the stop.
+    void this.#cleanUp?.stop()
     await this.limiter?.close()
     await this.revocations.stop()
     const { app, worker, logger, borrowsServices } = this.options
@@ -416,6 +430,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       this.free(received)
       return new TaskRun(received, this.#deps).settle({ kind: 'killed', reason: 'handed_back' })
     }
+    this.overdue.noteRunning()
     const limits = findTimeLimits(received, this.timeLimits.get(received.name), this.options)
     const inner = this.durable?.guard(received, pool) ?? pool
     return new TaskRun(received, this.#deps).run(received.limited?.guard(inner, limits.hard) ?? inner, limits)

@@ -14,7 +14,10 @@ export interface RunningHandler {
   isDetached?: boolean
 }
 
-const storage = new AsyncLocalStorage<RunningHandler>()
+const storageKey = Symbol.for('celeriac.currentHandler')
+const shared = globalThis as { [storageKey]?: AsyncLocalStorage<RunningHandler> }
+/** The worker and the application may be two copies of the package, and the application's calls must find their parent. */
+const storage = (shared[storageKey] ??= new AsyncLocalStorage<RunningHandler>())
 
 /** The handler that runs here or has scheduled this code; undefined outside of one. */
 export const currentHandler = (): RunningHandler | undefined => storage.getStore()

@@ -1,3 +1,4 @@
+import { shareClass } from '@celeriac/core'
 import {
   Ignore,
   Retry,
@@ -93,3 +94,6 @@ export const dictOf = (signature: SignatureLike): SignatureDict =>
   'toJSON' in signature && typeof signature.toJSON === 'function'
     ? signature.toJSON()
     : (signature as SignatureDict)
+
+shareClass('RetryRequested', RetryRequested)
+shareClass('Replaced', Replaced)
