@@ -23,7 +23,8 @@ async function work([name, seconds]) {
 process.env.WORKER_PID ??= String(process.pid)
 const schema = z.tuple([z.string(), z.number()])
 app.task('work', schema, work)
-if (JSON.parse(process.env.APP_OPTIONS).limitStore) app.task('limited', schema, work, { concurrency: { max: 10 } })
+if (JSON.parse(process.env.APP_OPTIONS).limitStore)
+  app.task('limited', schema, work, { concurrency: { max: 10 } })
 
 if (process.argv[1] === import.meta.filename) {
   await app.worker()

@@ -25,7 +25,11 @@ async function waitForReturn(broker: Broker, level: string, count: number): Prom
  * so every message is read, and the others are returned with their time to live. They only move to lower levels, so the
  * highest goes first. Purge the queue itself afterwards.
  */
-export async function purgeDelayed(broker: Broker, prefix: string, isMeant: (routingKey: string) => boolean): Promise<number> {
+export async function purgeDelayed(
+  broker: Broker,
+  prefix: string,
+  isMeant: (routingKey: string) => boolean,
+): Promise<number> {
   if (broker.canDelay === true) return 0
   let purged = 0
   for (const { name } of delayedDeliveryTopology({ prefix }).queues?.toReversed() ?? []) {

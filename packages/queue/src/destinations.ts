@@ -54,10 +54,10 @@ export function relayNameStart({ exchange, routingKey }: Target, prefix: string)
 }
 
 /** Lists the targets to which calls for this queue are addressed: its name, and its declared bindings. */
-export const listTargets = (queue: string, declarations: ReadonlyMap<string, Declaration>): readonly Target[] => [
-  { exchange: '', routingKey: queue },
-  ...(declarations.get(queue)?.bindings ?? []),
-]
+export const listTargets = (
+  queue: string,
+  declarations: ReadonlyMap<string, Declaration>,
+): readonly Target[] => [{ exchange: '', routingKey: queue }, ...(declarations.get(queue)?.bindings ?? [])]
 
 /** Calls with the same target and a similar delay share a relay. */
 export function chooseRelay({ exchange, routingKey }: Target, delayMs: number, prefix: string): Relay {
@@ -217,7 +217,13 @@ export class Destinations {
     })
     await broker.declare({
       queues: [
-        { name: queue, type: type ?? 'classic', messageTtlMs: 0, expiresMs, deadLetter: { exchange, routingKey } },
+        {
+          name: queue,
+          type: type ?? 'classic',
+          messageTtlMs: 0,
+          expiresMs,
+          deadLetter: { exchange, routingKey },
+        },
       ],
       bindings: [delayedDeliveryBinding(queue, { prefix })],
     })

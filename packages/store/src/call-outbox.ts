@@ -1,4 +1,10 @@
-import { AppError, type CallOutbox, type MarkedTransaction, type OutboxEntry, type OutboxMarks } from '@celeriac/core'
+import {
+  AppError,
+  type CallOutbox,
+  type MarkedTransaction,
+  type OutboxEntry,
+  type OutboxMarks,
+} from '@celeriac/core'
 import type { SQL } from 'drizzle-orm'
 import type { Database, RunScript } from './database.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
@@ -26,7 +32,8 @@ const mostFound = 10
 
 /** The mark is part of the message, because the application's role may not be allowed to add a column. */
 const markOfRow = `substring(left(message, 64) from '^[{]"broker":"([0-9a-f]+)"')`
-const hasMark = (marks: string): string => `(${markOfRow} is null or coalesce(${markOfRow} = any(${marks}::text[]), true))`
+const hasMark = (marks: string): string =>
+  `(${markOfRow} is null or coalesce(${markOfRow} = any(${marks}::text[]), true))`
 const isSelected = `exists (select from unnest($1::text[]) as part where strpos(message, part) > 0) and ${hasMark('$2')}`
 
 /** The outbox lives in the application's database, so it is not part of the migrations. */
@@ -92,7 +99,10 @@ class PgCallOutbox implements CallOutbox {
       )
   }
 
-  relay(publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>, marks: OutboxMarks): Promise<number> {
+  relay(
+    publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>,
+    marks: OutboxMarks,
+  ): Promise<number> {
     const { name } = this.#table
     return this.#script(async (run) => {
       const rows = await run<{ id: string; message: string }>(

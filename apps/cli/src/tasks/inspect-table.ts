@@ -58,7 +58,10 @@ const tellers: Readonly<Record<Inspection, Rows>> = {
     z
       .array(taskInfoSchema)
       .parse(answer)
-      .map((task) => ({ ...taskCells(task), running: sinceText(task.time_start, now) + (task.overdue === true ? ' (overdue)' : '') })),
+      .map((task) => ({
+        ...taskCells(task),
+        running: sinceText(task.time_start, now) + (task.overdue === true ? ' (overdue)' : ''),
+      })),
   reserved: (answer) => z.array(taskInfoSchema).parse(answer).map(taskCells),
   scheduled: (answer) =>
     z

@@ -54,7 +54,9 @@ export async function openJournalApp(settings: Settings): Promise<JournalApp> {
   })
   const isGuessed = settings.config.import.length === 0 && settings.config.resultBackend === null
   return {
-    source: journal.label + (isGuessed ? '; if the workers use another store, name it with --result-backend or --import' : ''),
+    source:
+      journal.label +
+      (isGuessed ? '; if the workers use another store, name it with --result-backend or --import' : ''),
     failures,
     calls: app,
     findFailure: (id) => failures.find(id).then((found) => (found ? toCallView(readRecord(found)) : null)),

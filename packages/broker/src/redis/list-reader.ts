@@ -29,6 +29,8 @@ type Taken = readonly [hasMore: number, ...stepsAndEnvelopes: (number | Buffer[]
 /** With two batches under way, Redis prepares one while this process works through the other. */
 const mostTransfers = 2
 const mostPerBatch = 256
+/** A smaller batch would cost more in round trips than the overlap saves. */
+const leastPerSplitBatch = 64
 /** Lua can pass only about 8,000 arguments to a command. */
 const mostAcks = 4_000
 
@@ -112,8 +114,10 @@ export class ListReader {
     return ack.length + requeue.length + unseen.length + this.#passed.size > 0
   }
 
-  #roomOf({ room, whenFiled, queue }: RedisConsumer): number {
-    return whenFiled !== undefined && this.#turns.has(queue) ? 0 : Math.min(room, mostPerBatch)
+  #roomOf({ room, prefetch, whenFiled, queue }: RedisConsumer): number {
+    if (whenFiled !== undefined) return this.#turns.has(queue) ? 0 : Math.min(room, mostPerBatch)
+    // A batch that took the whole prefetch would leave no room for the second one.
+    return Math.min(room, mostPerBatch, Math.max(leastPerSplitBatch, Math.ceil(prefetch / mostTransfers)))
   }
 
   /** With `mayHold`, Redis may have given this session the turn. */

@@ -87,18 +87,18 @@ export class RedisConsumer {
   readonly steps = new Set<number>()
   readonly #options: ConsumeOptions
   readonly #context: ConsumerContext
-  readonly #prefetch: number
+  readonly prefetch: number
   #unsettled = 0
 
   constructor(options: ConsumeOptions, context: ConsumerContext) {
     this.queue = options.queue
     this.#options = guardedConsumer(options, context.logger)
     this.#context = context
-    this.#prefetch = options.prefetch === 0 || options.noAck === true ? Infinity : options.prefetch
+    this.prefetch = options.prefetch === 0 || options.noAck === true ? Infinity : options.prefetch
   }
 
   get room(): number {
-    return this.isActive ? Math.max(0, this.#prefetch - this.#unsettled - this.reserved) : 0
+    return this.isActive ? Math.max(0, this.prefetch - this.#unsettled - this.reserved) : 0
   }
 
   get whenFiled(): ConsumeOptions['whenFiled'] {
@@ -107,7 +107,7 @@ export class RedisConsumer {
 
   /** Broadcasts ignore reservations, which every poll of an empty list makes. */
   get takesBroadcast(): boolean {
-    return this.isActive && this.#unsettled < this.#prefetch
+    return this.isActive && this.#unsettled < this.prefetch
   }
 
   /** False for the short-lived queues of replies and remote control. */

@@ -37,11 +37,17 @@ export interface CallOutbox {
    * the broker has, and with a reason otherwise. The former are deleted and the latter postponed. If the process dies
    * first, the batch is due again at once. Resolves with the size of the batch.
    */
-  relay(publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>, marks: OutboxMarks): Promise<number>
+  relay(
+    publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>,
+    marks: OutboxMarks,
+  ): Promise<number>
   /** Lists the marks of the due messages, each with the age of its oldest. */
   listMarks(): Promise<readonly { readonly mark: string; readonly overdueMs: number }[]>
   /** This and the following methods select the messages that contain one of the texts. They read the whole table. */
-  count(texts: readonly string[], marks: OutboxMarks): Promise<{ readonly due: number; readonly delayed: number }>
+  count(
+    texts: readonly string[],
+    marks: OutboxMarks,
+  ): Promise<{ readonly due: number; readonly delayed: number }>
   /** Gives the newest few. */
   find(texts: readonly string[], marks: OutboxMarks): Promise<readonly string[]>
   delete(texts: readonly string[], marks: OutboxMarks, withDelayed: boolean): Promise<number>

@@ -152,6 +152,11 @@ export class Caller {
     return { call: dict, node: nodeFromDict(dict), options: identified, access, earlier }
   }
 
+  #checkPriorities(node: Node, options: SignatureOptions): void {
+    checkPriority(options.priority ?? node.options.priority, this.#deps.connections.options)
+    if (node.kind !== 'task') for (const inner of innerNodes(node)) this.#checkPriorities(inner, {})
+  }
+
   /**
    * Deletes the ends of earlier calls, because a lookup would show them, and Celery's workers would not replace them.
    * Calls go on in their order. If the backend is unreachable, they are sent all the same.

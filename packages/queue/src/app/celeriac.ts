@@ -249,7 +249,13 @@ export class Celeriac {
     options: PurgeOptions = {},
   ): Promise<number> {
     const broker = await this.#connections.connectBroker()
-    const deps = { broker, prefix: this.#options.prefix ?? '', limits: this.#limits, outbox: this.#connections.outbox, declarations: this.#connections.declarations }
+    const deps = {
+      broker,
+      prefix: this.#options.prefix ?? '',
+      limits: this.#limits,
+      outbox: this.#connections.outbox,
+      declarations: this.#connections.declarations,
+    }
     let total = 0
     // One at a time, because each holds the delayed calls of the others while it reads them.
     for (const queue of queues) total += await purgeQueue(queue, options, deps)

@@ -79,7 +79,15 @@ export async function startEmbeddedWorker(
   const broker =
     typeof given === 'string'
       ? (inProcess?.createBroker(logger) ??
-        createBroker({ url: given, topology, name, logger, mayBlockEventLoop: true, toleratesPauses: true, writesWhenFull: true }))
+        createBroker({
+          url: given,
+          topology,
+          name,
+          logger,
+          mayBlockEventLoop: true,
+          toleratesPauses: true,
+          writesWhenFull: true,
+        }))
       : given
   const connection = broker === given ? null : broker
   const metrics = createMetrics({ processMetrics: false })
@@ -164,8 +172,7 @@ function chooseChildPools(
   const isolated = tasks.names().filter((name) => isolationOf(name) !== 'inline')
   const isInMemory = broker?.url === 'memory://'
   if (isInMemory || module === undefined || !canSpawnChildren()) {
-    if (isolated.length === 0 && isolation === 'inline')
-      return { countsCrashes: !isInMemory }
+    if (isolated.length === 0 && isolation === 'inline') return { countsCrashes: !isInMemory }
     const remedy = isInMemory
       ? "those cannot reach memory://, so use isolation: 'inline', or RabbitMQ or Redis as the broker"
       : canSpawnChildren()

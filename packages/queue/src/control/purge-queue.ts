@@ -22,7 +22,11 @@ interface PurgeDeps {
 }
 
 /** Implements `app.purge()` for one queue. It follows the way of a call, so that none escapes by moving on. */
-export async function purgeQueue(queue: string, { delayed = true }: PurgeOptions, deps: PurgeDeps): Promise<number> {
+export async function purgeQueue(
+  queue: string,
+  { delayed = true }: PurgeOptions,
+  deps: PurgeDeps,
+): Promise<number> {
   const { broker, prefix, limits, outbox } = deps
   // A call that is delayed while the levels are read may be missed.
   const startedAt = Date.now()
@@ -68,7 +72,8 @@ async function purgeLevels(
     if (!verdicts.has(key)) verdicts.set(key, judge(key))
     return verdicts.get(key) === 'own'
   })
-  const keysOf = (verdict: Owner): string[] => [...verdicts].flatMap(([key, each]) => (each === verdict ? key : []))
+  const keysOf = (verdict: Owner): string[] =>
+    [...verdicts].flatMap(([key, each]) => (each === verdict ? key : []))
   // A queue that is declared without a pattern gets no other keys.
   const bindings = declarations.get(queue)?.bindings ?? []
   const isKnown = declarations.has(queue) && bindings.every(({ routingKey }) => !/[*#]/.test(routingKey))

@@ -28,7 +28,9 @@ export interface QueueHandleDeps {
   /** Gives null where the application's limit store is unknown. */
   readonly countLimited?: ((queue: string) => Promise<number | null>) | undefined
   readonly releaseLimited?: (queue: string, broker: Broker, wait: LeaseWait) => Promise<number | null>
-  readonly countOutbox?: (queue: string) => Promise<{ readonly due: number; readonly delayed: number } | undefined>
+  readonly countOutbox?: (
+    queue: string,
+  ) => Promise<{ readonly due: number; readonly delayed: number } | undefined>
   readonly countSleeping?: (queue: string) => Promise<number>
   /** The number of workers, if it is known. Otherwise their answers are awaited for a second. */
   readonly workers?: number | undefined
@@ -87,7 +89,8 @@ export class QueueHandle {
     // All workers read the same limit store.
     const limited = [stored, ...held.map((each) => each.limited)].filter((each) => typeof each === 'number')
     return {
-      waiting: depth?.isUnreachable === true ? null : (depth?.messages ?? 0) + total('waiting') + (outbox?.due ?? 0),
+      waiting:
+        depth?.isUnreachable === true ? null : (depth?.messages ?? 0) + total('waiting') + (outbox?.due ?? 0),
       delayed: delayed === undefined ? null : delayed + total('delayed') + (outbox?.delayed ?? 0),
       limited: limited.length === 0 ? null : Math.max(...limited),
       running: held.length < Math.min(1, depth?.consumers ?? 0) ? null : total('running'),

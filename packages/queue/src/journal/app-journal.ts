@@ -53,7 +53,9 @@ export class AppJournal {
   /** Names the store's server and database for people, without credentials. */
   get label(): string {
     const { location } = this.#options()
-    return typeof location === 'string' ? location.replaceAll(/(?<=\/\/)[^;]*@|\?[^;]*/g, '') : 'a custom store'
+    return typeof location === 'string'
+      ? location.replaceAll(/(?<=\/\/)[^;]*@|\?[^;]*/g, '')
+      : 'a custom store'
   }
 
   /** The store, if it is in this process. */

@@ -6,7 +6,8 @@ import {
   type RedisClient,
   type RedisServer,
 } from '@celeriac/broker'
-import { shareClass,
+import {
+  shareClass,
   AppError,
   type LeaseAnswer,
   type LeaseRequest,

@@ -130,7 +130,9 @@ async function readStores(id: string, reader: Reader, deps: LookupDeps): Promise
       .filter(hasEnded),
     ...(failure ? [{ ...ofFailure(failure, reader), isCertain: !mayHideSuccess }] : []),
     ...(parked?.sightings ?? []),
-    ...(unsent ?? []).map((message) => ofMessage({ ...message, queue: message.routingKey, isHeld: false }, reader)),
+    ...(unsent ?? []).map((message) =>
+      ofMessage({ ...message, queue: message.routingKey, isHeld: false }, reader),
+    ),
     ...(lined ?? [])
       .map((each) => ofLinedCall(each, reader))
       .toSorted((a, b) => Number(b.isCertain) - Number(a.isCertain)),

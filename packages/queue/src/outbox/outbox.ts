@@ -116,7 +116,9 @@ export class Outbox {
   /** Gives the messages of the committed calls with this id. @throws AppError STORE_UNAVAILABLE */
   async find(id: string): Promise<readonly OutgoingMessage[]> {
     const texts = await (await this.#table.get()).find([idText(id)], this.#marks.accepted)
-    return texts.flatMap((text) => readStoredCall(text) ?? []).filter(({ correlationId }) => correlationId === id)
+    return texts
+      .flatMap((text) => readStoredCall(text) ?? [])
+      .filter(({ correlationId }) => correlationId === id)
   }
 
   /** Deletes the committed calls for this queue, and gives their number. @throws AppError STORE_UNAVAILABLE */

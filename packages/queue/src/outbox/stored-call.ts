@@ -10,7 +10,12 @@ type StoredCall = Omit<OutgoingMessage, 'body'> & { readonly body: string; reado
  * A delayed call waits in the outbox and is then sent straight to its target. The broker's delay would start only once
  * the call is relayed, and so come too late.
  */
-export function toOutboxEntry(message: CallMessage, now: Instant, prefix: string, broker?: string): OutboxEntry {
+export function toOutboxEntry(
+  message: CallMessage,
+  now: Instant,
+  prefix: string,
+  broker?: string,
+): OutboxEntry {
   const { headers, priority, persistent, expirationMs, maxBytes, body } = message
   const { exchange, routingKey } = isDelayLevel(message.exchange, prefix)
     ? (message.relay ?? { exchange: '', routingKey: undelayedRoutingKey(message.routingKey) })
@@ -30,7 +35,10 @@ export function toOutboxEntry(message: CallMessage, now: Instant, prefix: string
 }
 
 /** Gives a part of the text of every call with this target, and of no other. */
-export const targetText = ({ exchange, routingKey }: Pick<OutgoingMessage, 'exchange' | 'routingKey'>): string =>
+export const targetText = ({
+  exchange,
+  routingKey,
+}: Pick<OutgoingMessage, 'exchange' | 'routingKey'>): string =>
   `${JSON.stringify({ exchange, routingKey }).slice(1, -1)},"body":"`
 
 export const idText = (correlationId: string): string => JSON.stringify({ correlationId }).slice(1, -1)

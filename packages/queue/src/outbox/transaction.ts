@@ -30,7 +30,9 @@ export function markTransaction(transaction: Transaction): MarkedTransaction {
   const ask = async (): Promise<string> => {
     if (typeof run !== 'function') return ''
     // Drizzle's `execute` takes no values.
-    const answer = (run === given.query ? run.call(client, text, []) : run.call(client, text)) as Promise<Rows | { readonly rows: Rows }>
+    const answer = (run === given.query ? run.call(client, text, []) : run.call(client, text)) as Promise<
+      Rows | { readonly rows: Rows }
+    >
     // Drizzle and Prisma run a statement only once `then` is called, which `await` would do a moment later.
     return answer.then((rows) => ('rows' in rows ? rows.rows : rows)[0]?.id ?? '')
   }
@@ -51,12 +53,15 @@ interface OtherClient {
 
 /** Gives the transactions of Prisma, Kysely, Knex and postgres.js the `query` of pg. Their pools stay as they are, and are refused. */
 function withQuery(transaction: Transaction): object {
-  const { isTransaction, savepoint, executeQuery, raw, unsafe, $queryRawUnsafe } = Object(transaction) as OtherClient
+  const { isTransaction, savepoint, executeQuery, raw, unsafe, $queryRawUnsafe } = Object(
+    transaction,
+  ) as OtherClient
   const adapt = (run: (text: string, values: readonly string[]) => unknown): object => ({
     query: (text: string, values: readonly string[] = []) => run(text, values),
   })
   // Prisma comes first, because it has a property for each model, whatever its name.
-  if ($queryRawUnsafe !== undefined) return adapt((text, values) => $queryRawUnsafe.call(transaction, text, ...values))
+  if ($queryRawUnsafe !== undefined)
+    return adapt((text, values) => $queryRawUnsafe.call(transaction, text, ...values))
   if (isTransaction === true && executeQuery !== undefined)
     return adapt((sql, parameters) => {
       const query = { kind: 'RawNode', sqlFragments: [sql], parameters: [] }

@@ -13,7 +13,8 @@ export function deleteExpiredResults(backend: ResultBackend, clock: Clock, logge
   if (backend.name !== 'postgres') return loop
   loop.start(clock, 0, async () => {
     await backend.removeExpired().catch((err: unknown) => {
-      if (!loop.signal.aborted) logger.warn({ err }, 'expired results were not deleted; it is tried again in an hour')
+      if (!loop.signal.aborted)
+        logger.warn({ err }, 'expired results were not deleted; it is tried again in an hour')
     })
     return everyMs
   })

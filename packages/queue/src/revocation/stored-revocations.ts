@@ -67,7 +67,8 @@ export class StoredRevocations {
 
   /** Tells whether the worker's memory may lack a revocation of this task. */
   needsLookUp(task: PlainTask): boolean {
-    return listIds(task).some((id) => this.#mayBeStored(id)) || this.#mayHaveRecord(task)
+    const knowsAll = (this.#isComplete || !this.#hasStore) && !this.#node.revoked.hasDropped
+    return (!knowsAll && listIds(task).some((id) => this.#mayBeStored(id))) || this.#mayHaveRecord(task)
   }
 
   /** Adds what is stored about the task to the worker's memory. It waits for an unreachable store until the worker ends. */

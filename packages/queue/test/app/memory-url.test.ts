@@ -72,6 +72,7 @@ test('options that reach beyond the process are refused', async () => {
 
 test('on RabbitMQ, the default backend does not depend on the environment of each process', async () => {
   vi.stubEnv('CELERIAC_DATABASE_URL', 'postgres://127.0.0.1:1/platform')
+  onTestFinished(() => void vi.unstubAllEnvs())
   const app = new Celeriac({ broker: 'amqp://127.0.0.1:1' })
   expect((await app.forWorker()).backend.name).toBe('rpc')
 })

@@ -2,15 +2,11 @@ import { buildTopology, createMemoryBroker, createMemoryServer } from '@celeriac
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { Celeriac, chord, createTaskWorker } from '@celeriac/tasks'
 import { createTestDatabase } from '@celeriac/testkit'
-import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 
 const timeout = 10
 const number = z.number()
-
-afterEach(() => {
-  vi.unstubAllEnvs()
-})
 
 /** An application and its worker. */
 async function start() {

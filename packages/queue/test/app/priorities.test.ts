@@ -13,5 +13,7 @@ test("on Redis, a priority beyond Celery's 0 to 9 is refused before anything is 
   expect(() => new Celeriac({ broker, routes: { job: { priority: 100 } } })).toThrow(refusal)
   await expect(job.applyAsync({ priority: 100 })).rejects.toThrow(refusal)
   await expect(app.apply(chain(job.si(), job.si().set({ priority: 100 })))).rejects.toThrow(refusal)
-  expect(() => new Celeriac({ broker: 'amqp://127.0.0.1:1', routes: { job: { priority: 100 } } })).not.toThrow()
+  expect(
+    () => new Celeriac({ broker: 'amqp://127.0.0.1:1', routes: { job: { priority: 100 } } }),
+  ).not.toThrow()
 })

@@ -17,11 +17,17 @@ beforeAll(async () => {
 })
 
 const runInCommand = (run) =>
-  command.runHandler({ task: { name: 'job', options: {}, run }, context: { request: { retries: 0 }, signal: {} } }, {})
+  command.runHandler(
+    { task: { name: 'job', options: {}, run }, context: { request: { retries: 0 }, signal: {} } },
+    {},
+  )
 
 test("a worker waits for a backend whose outage the application's copy reports", async () => {
   const clock = new FakeClock()
-  const store = vi.fn().mockRejectedValueOnce(new application.AppError('STORE_UNAVAILABLE', 'down')).mockResolvedValue('stored')
+  const store = vi
+    .fn()
+    .mockRejectedValueOnce(new application.AppError('STORE_UNAVAILABLE', 'down'))
+    .mockResolvedValue('stored')
   const stored = new command.Patience(clock, silentLogger()).call(store)
   await new Promise(setImmediate)
   clock.advance(1_000)
@@ -44,7 +50,12 @@ test("a handler knows the worker's errors and values by its own classes, and its
   expect(command.SoftTimeLimitExceeded).not.toBe(application.SoftTimeLimitExceeded)
   class Mine extends application.TaskError {}
   const error = new command.SoftTimeLimitExceeded()
-  const classes = [application.SoftTimeLimitExceeded, application.TaskError, application.TimeLimitExceeded, Mine]
+  const classes = [
+    application.SoftTimeLimitExceeded,
+    application.TaskError,
+    application.TimeLimitExceeded,
+    Mine,
+  ]
   expect(classes.map((each) => error instanceof each)).toEqual([true, true, false, false])
   expect(new Mine()).toBeInstanceOf(Mine)
   expect(command.Decimal.parse('1.5')).toBeInstanceOf(application.Decimal)

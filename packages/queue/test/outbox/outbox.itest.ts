@@ -284,13 +284,21 @@ test('a process that knows the broker under another address relays its calls too
 test('a delayed call in the outbox is counted, found and purged', async () => {
   const redis = await useTestRedis()
   onTestFinished(() => redis.close())
-  const { app, echo, rows } = setup({ broker: `${redis.url}?global_keyprefix=${redis.keyPrefix}`, prefix: '' })
+  const { app, echo, rows } = setup({
+    broker: `${redis.url}?global_keyprefix=${redis.keyPrefix}`,
+    prefix: '',
+  })
   const tx = await begin()
   const { id } = await echo.applyAsync({ args: ['later'], countdown: 3_600, tx })
   await echo.applyAsync({ args: ['kept'], countdown: 3_600, queue: 'other', tx })
   await tx.query('commit')
   expect(await app.queue().counts()).toMatchObject({ delayed: 1, waiting: 0 })
-  expect(await app.findCall(id)).toMatchObject({ state: 'delayed', isCertain: true, task: 'echo', queue: 'celery' })
+  expect(await app.findCall(id)).toMatchObject({
+    state: 'delayed',
+    isCertain: true,
+    task: 'echo',
+    queue: 'celery',
+  })
   expect(await app.purge(undefined, { delayed: false })).toBe(0)
   expect(await app.purge()).toBe(1)
   expect(await rows()).toHaveLength(1)

@@ -61,9 +61,7 @@ test('on RabbitMQ, a purge deletes the delayed calls of its queue, and those of 
   onTestFinished(() => deleteQueue(options, queue))
   const kept = await note.applyAsync({ args: ['kept'], countdown: 2 })
   for (const countdown of [2, 3_600]) await note.applyAsync({ args: ['purged'], queue, countdown })
-  expect([await app.purge([queue]), await app.purge([queue])]).toEqual([
-    2, 0,
-  ])
+  expect([await app.purge([queue]), await app.purge([queue])]).toEqual([2, 0])
   await app.applyMany(Array.from({ length: 500 }, () => note.si('purged').set({ queue, countdown: 3_600 })))
   expect(await app.purge([`${options.prefix}unused`, queue])).toBe(500)
   await app.worker()

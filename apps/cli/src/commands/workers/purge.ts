@@ -26,7 +26,10 @@ export const purgeCommand: AddCommands = (program, { io }) => {
     .settings(taskClientConfigSchema)
     .argument('<queues...>', 'queue names, including the prefix')
     .option('-f, --force', 'confirm the deletion, which cannot be undone')
-    .option('--no-delayed', 'on RabbitMQ, keep delayed and rate-limited calls; finding them reads those of all queues')
+    .option(
+      '--no-delayed',
+      'on RabbitMQ, keep delayed and rate-limited calls; finding them reads those of all queues',
+    )
     .addOption(new Option('--delayed').hideHelp())
     .action(async (queues: readonly string[], flags: PurgeFlags) => {
       if (flags.force !== true)

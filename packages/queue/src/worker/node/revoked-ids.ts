@@ -75,6 +75,10 @@ export class RevokedIds {
     return Math.max(now, Math.min(this.#latestAt, now + 1) + tickMs)
   }
 
+  get hasDropped(): boolean {
+    return this.#dropped !== null
+  }
+
   mayHaveDropped(id: string): boolean {
     return this.#dropped?.mayHave(id) === true
   }

@@ -60,7 +60,12 @@ export class OverdueCalls {
       task.isOverdue = true
       const usualMs = this.#usualMs.get(task.name)
       this.#deps.logger.warn(
-        { task: task.name, task_id: task.id, running_ms: this.#runningMs(task), usual_ms: usualMs && Math.round(usualMs) },
+        {
+          task: task.name,
+          task_id: task.id,
+          running_ms: this.#runningMs(task),
+          usual_ms: usualMs && Math.round(usualMs),
+        },
         'a call runs far longer than usual; if it hangs, revoke it with terminate, and give the task a timeLimit',
       )
     }

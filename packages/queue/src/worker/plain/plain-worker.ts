@@ -79,7 +79,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   readonly overdue = new OverdueCalls({
     ...this.options,
     listUnlimited: () =>
-      this.executing.values().filter((each) => findTimeLimits(each, this.timeLimits.get(each.name), this.options).hard === null),
+      this.executing
+        .values()
+        .filter((each) => findTimeLimits(each, this.timeLimits.get(each.name), this.options).hard === null),
   })
   #cleanUp: Loop | undefined
   readonly #pools = new WorkerPools(this.options)

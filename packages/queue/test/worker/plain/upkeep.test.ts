@@ -12,7 +12,9 @@ test.each([
 ])('a worker on the backend %s deletes expired results %i times in two hours', async (name, times) => {
   const { createApp, clock, pass } = await limitedApp()
   const removeExpired = vi.fn().mockRejectedValueOnce(new Error('down')).mockResolvedValue(0)
-  const app = await createApp({ backend: Object.assign(new MemoryBackend({ clock }), { name, removeExpired }) })
+  const app = await createApp({
+    backend: Object.assign(new MemoryBackend({ clock }), { name, removeExpired }),
+  })
   await app.worker()
   await pass(125 * minute, 5 * minute)
   expect(removeExpired).toHaveBeenCalledTimes(times)
