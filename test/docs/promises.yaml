@@ -594,7 +594,7 @@ pages:
           - 'A call that a worker has fetched |'
           - 'memory:// and the test kit |'
           - 'Python workers | A call that was acknowledged'
-          - 'The outbox | A call is unknown'
+          - 'The outbox | A committed call'
           - 'Chains, callbacks and chord bodies |'
           - 'Automatic retries | The call is'
           - 'Revocations | A call that has not started'
@@ -731,15 +731,21 @@ pages:
         tests:
           - packages/queue/test/worker/plain/lasting-state.itest.ts > a large call that Redis has delivered too often fails, and is parked whole
           - packages/queue/test/worker/plain/lasting-state.itest.ts > on %s with a %s queue, clean stops are no deliveries
-      - says: [A revocation is stored, result.revoke()]
+      - says: [Every revocation is stored, result.revoke(), If the store is unreachable]
         tests:
           - packages/queue/test/revocation/revoked-calls.test.ts > a revocation outlasts the results and the worker that heard it
           - packages/queue/test/revocation/lasting-revocations.itest.ts > on %s, calls are revoked and replaced while no worker runs
-          - packages/queue/test/revocation/lasting-revocations.itest.ts > a worker that was disconnected during a revocation does not run the call
-          - packages/queue/test/revocation/lasting-revocations.itest.ts > without a store, the caller is warned once and workers hand a replacement on
+          - packages/queue/test/revocation/lasting-revocations.itest.ts > on %s, a worker that was disconnected during a revocation does not run the call
+          - packages/queue/test/revocation/lasting-revocations.itest.ts > on RabbitMQ, a program that does not know the workers' store removes a call for good
           - packages/queue/test/revocation/revoked-calls.test.ts > a revocation is deleted after revocationExpires
           - packages/queue/test/revocation/revoked-calls.test.ts > a revocation that cannot be stored rejects, and still reaches the running workers
-      - says: [celeriac task revoke]
+      - says: [Cancelling a run]
+        tests:
+          - test/e2e/runs/cancelled-work.e2e.ts > no operator of a cancelled run starts on a worker that comes up later, even without a scheduler
+      - says: ['celeriac task revoke or the console, by a filter', Filters.]
+        tests:
+          - test/e2e/runs/cancelled-work.e2e.ts > filters revoke the calls that the history did not sample, and spare other and later calls
+      - says: ['celeriac task revoke or the console, by id']
         tests:
           - apps/scheduler/test/tasks/task-calls.itest.ts > a revocation is stored and broadcast, also for an unknown id, until a worker reports the end
           - packages/task-history/test/revocation-keeper.test.ts > a call that was revoked while no worker was up does not run when %i start
@@ -749,7 +755,7 @@ pages:
       - says: [Stamped headers]
         tests:
           - packages/queue/test/worker/plain/limits-and-revocation.test.ts > stamped headers revoke all tasks that carry one of the stamps
-      - says: [Celery's workers do not read]
+      - says: [Celery's own workers do not read]
         tests:
           - packages/tasks/test/worker/joining.test.ts > a Celery worker that joins gets one whole answer, and all learn what it knows
       - says: [A revocation covers]
@@ -820,8 +826,10 @@ pages:
           - packages/queue/test/outbox/outbox.itest.ts > a drizzle transaction carries a chord and a batch
           - packages/queue/test/outbox/outbox.itest.ts > what is no transaction is refused, and so is a transaction without an outbox
           - packages/queue/test/outbox/outbox.itest.ts > a transaction on another database is refused, and can go on
-      - says: [Every worker runs a relay, A relay sends every row]
+      - says: [Every worker runs a relay, A relay sends only the rows]
         tests:
+          - packages/queue/test/outbox/outbox.itest.ts > applications that share a table but not a broker each relay their own calls
+          - packages/queue/test/outbox/outbox.itest.ts > a process that knows the broker under another address relays its calls too
           - packages/queue/test/outbox/outbox.itest.ts > a call is made while the broker is unreachable, and another process sends it
           - packages/queue/test/outbox/outbox.itest.ts > a program that stops right after its commit sends the call first
       - says: [A row is deleted after]

@@ -57,7 +57,7 @@ export interface LimitStoreOptions {
    * @default the server of the result backend, or else of a Redis broker
    */
   readonly limitStore?: string | TaskLimitStore
-  /** The limits that a killed worker held are freed after this many seconds. @default 30 */
+  /** The limits that a killed worker held are freed after this many seconds. @default 60 */
   readonly limitLease?: number
 }
 

@@ -1,4 +1,5 @@
 /** The command and the application can be two installations of the package, each with its own classes and modules. */
+import { AppError } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import * as application from '@celeriac/tasks'
 import { FakeClock } from '@celeriac/testkit'
@@ -26,7 +27,7 @@ test("a worker waits for a backend whose outage the application's copy reports",
   const clock = new FakeClock()
   const store = vi
     .fn()
-    .mockRejectedValueOnce(new application.AppError('STORE_UNAVAILABLE', 'down'))
+    .mockRejectedValueOnce(new AppError('STORE_UNAVAILABLE', 'down'))
     .mockResolvedValue('stored')
   const stored = new command.Patience(clock, silentLogger()).call(store)
   await new Promise(setImmediate)

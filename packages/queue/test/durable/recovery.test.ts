@@ -71,7 +71,7 @@ it.each([{}, { unique: { for: 0 } }])(
     const result = await flow.delay()
     await pass(1_000)
     expect([ran, logs.at(-1)?.msg]).toEqual([['a'], expect.stringContaining('taken over')])
-    await pass(60_000, 2_000)
+    await pass(120_000, 2_000)
     expect([(await result.meta())?.result, ran]).toEqual([
       ['a', 1, 'b'],
       ['a', 'b'],

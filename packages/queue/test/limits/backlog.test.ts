@@ -222,7 +222,7 @@ describe('a line', () => {
       while (started.length < 2) await pass(100)
       await worker.abort()
       await startWorker()
-      await pass(35_000, 1_000)
+      await pass(65_000, 1_000)
       expect(started).toEqual([1, 2, 2])
     },
   )

@@ -92,7 +92,7 @@ describe('a concurrency limit', () => {
 
   it('reports a handler that blocks for longer than its lease', async () => {
     const { app, startWorker, pass, clock, logs } = await limitedApp()
-    const task = app.task('blocks', z.tuple([]), () => clock.advance(31_000), { concurrency: { max: 1 } })
+    const task = app.task('blocks', z.tuple([]), () => clock.advance(61_000), { concurrency: { max: 1 } })
     const { count } = await startWorker()
     await task.delay()
     await pass(100)
@@ -237,7 +237,10 @@ describe('an unreachable limit store', () => {
     const result = await task.delay()
     await pass(100)
     store.isDown = true
-    await pass(25_000, 500)
+    // The first renewal is due after 15 seconds, and half a minute without the store must pass unnoticed.
+    await pass(48_000, 500)
+    expect(ranFor).toHaveLength(0)
+    await pass(7_000, 500)
     expect(ranFor).toHaveLength(1)
     store.isDown = false
     await pass(20_000, 500)

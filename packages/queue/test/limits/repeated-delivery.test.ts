@@ -63,11 +63,11 @@ test('a release says once that it waits for a lease, and gives up on a holder th
   const notices: string[] = []
   const wait = createLeaseWait('celery', (notice) => notices.push(notice), clock)
   const outcome = (async () => {
-    for (let turn = 0; turn < 100; turn++) await wait()
+    for (let turn = 0; turn < 150; turn++) await wait()
   })().catch(String)
-  await pass(101_000, 1_000)
+  await pass(151_000, 1_000)
   expect(await outcome).toContain('stop it, and release again')
-  expect(notices).toEqual(['a worker still holds calls of celery; waiting up to a minute'])
+  expect(notices).toEqual(['a worker still holds calls of celery; waiting up to two minutes'])
 })
 
 test('a worker that starts during the release of its queue stops the release, and loses no call', async () => {

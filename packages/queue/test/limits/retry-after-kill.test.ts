@@ -22,6 +22,6 @@ test('an ordered call that is retried after its worker was killed keeps its plac
   await pass(200)
   await worker.abort()
   await startWorker()
-  await pass(60_000, 500)
+  await pass(90_000, 500)
   expect(started).toEqual(['1/0', '1/0', '1/1', '2/0'])
 })

@@ -6,7 +6,7 @@ import { silentLogger } from '@celeriac/runtime'
 import { expect, onTestFinished, test } from 'vitest'
 import { MemoryBackend } from '../../../src/index.ts'
 import { PlainTask } from '../../../src/worker/plain/plain-task.ts'
-import { Quarantine, replaceWithCopy } from '../../../src/worker/plain/quarantine.ts'
+import { countedCopyOf, Quarantine } from '../../../src/worker/plain/quarantine.ts'
 
 const call = newCall('id', 'crash', [], {})
 const child = { resize: async () => {}, stop: async () => {} }
@@ -14,9 +14,8 @@ const child = { resize: async () => {}, stop: async () => {} }
 /** Gives a call of a classic queue to one new worker after another. Each dies if it runs the call itself. */
 async function countDeaths(backend, directory: string | null = null): Promise<number> {
   let headers = {}
-  const publisher = { send: async (copy) => ((headers = copy.headers), 'confirmed') }
   for (let deaths = 1; deaths < 10; deaths++) {
-    const node = { logger: silentLogger(), publisher }
+    const node = { logger: silentLogger() }
     const quarantine = new Quarantine({ createPool: () => child, directory }, node, { backend })
     const first = {
       queue: 'celery',
@@ -26,7 +25,8 @@ async function countDeaths(backend, directory: string | null = null): Promise<nu
       deliveryCount: 0,
       ack() {},
     }
-    const isCopied = quarantine.needsCopy(first, call) && (await replaceWithCopy(first, publisher))
+    const isCopied = quarantine.needsCopy(first, call)
+    if (isCopied) headers = countedCopyOf(first).headers
     const task = new PlainTask(
       call,
       { options: {} },
