@@ -48,7 +48,7 @@ async function deploy({ onTestFinished, task }, kind, broker, name = 'work', ser
     ...(name === 'limited' && { limitStore: link.url }),
   }
   const env = { ...process.env, APP_OPTIONS: JSON.stringify(options), PYTHONDONTWRITEBYTECODE: '1' }
-  const fleet = new TaskFleet(commands[kind](queue), import.meta.dirname, env)
+  const fleet = new TaskFleet([], import.meta.dirname, env)
   const app = new Celeriac(options)
   onTestFinished(async () => {
     await fleet.close(task.result?.state === 'fail')
@@ -63,7 +63,15 @@ async function deploy({ onTestFinished, task }, kind, broker, name = 'work', ser
       .toSorted((a, b) => a.localeCompare(b))
   const waitFor = (event, expected) =>
     until(() => expect(names(event)).toEqual(expected), { timeoutMs: timeout, intervalMs: 250 })
-  return { fleet, link, names, waitFor, send: (...args) => app.sendTask(name, args), app }
+  // The fleets share RabbitMQ, so each worker needs a name of its own.
+  const spawn = () =>
+    fleet.spawn([...commands[kind](queue), '--name', `${randomUUID()}@test`], { CELERIAC_HTTP_PORT: '0' })
+  const start = async () => {
+    const worker = spawn()
+    await fleet.until(() => expect(worker.output).toContain(' is ready'))
+    return worker
+  }
+  return { fleet, link, names, waitFor, spawn, start, send: (...args) => app.sendTask(name, args) }
 }
 
 const on = (kinds, brokers, ...more) =>
@@ -76,12 +84,18 @@ test.concurrent.for([
   'with %s and a %s queue, a call that outlasts consumer_timeout runs once, and again if its worker dies',
   { timeout },
   async ([kind, broker], context) => {
-    const { fleet, names, waitFor, send } = await deploy(context, kind, broker, 'work', impatientRabbit)
-    const first = await fleet.start()
+    const { fleet, names, waitFor, send, start } = await deploy(
+      context,
+      kind,
+      broker,
+      'work',
+      impatientRabbit,
+    )
+    const first = await start()
     await send('long', 25)
     await send('longer', 60)
     await waitFor('started', ['long', 'longer'])
-    await fleet.start()
+    await start()
     await until(() => expect(names('ended')).toContain('long'), { timeoutMs: timeout })
     expect(names('started')).toEqual(['long', 'longer'])
     await fleet.stop(first, 'SIGKILL')
@@ -99,11 +113,11 @@ test.concurrent.for([
   'with %s on %s, a call of %s runs once although its worker is paused for half a minute',
   { timeout },
   async ([kind, broker, name], context) => {
-    const { fleet, names, waitFor, send } = await deploy(context, kind, broker, name)
-    const first = await fleet.start()
+    const { fleet, names, waitFor, send, start } = await deploy(context, kind, broker, name)
+    const first = await start()
     await send('long', 90)
     await waitFor('started', ['long'])
-    await fleet.start()
+    await start()
     await fleet.freeze(first, 31_000)
     await waitFor('ended', ['long'])
     expect(names('started')).toEqual(['long'])
@@ -114,8 +128,8 @@ test.concurrent.for(['Redis', 'classic'])(
   'on %s, a limited call runs once although the limit store is unreachable for half a minute',
   { timeout },
   async (broker, context) => {
-    const { fleet, link, names, waitFor, send } = await deploy(context, 'app.worker()', broker, 'limited')
-    await fleet.start()
+    const { link, names, waitFor, send, start } = await deploy(context, 'app.worker()', broker, 'limited')
+    await start()
     await send('long', 70)
     await waitFor('started', ['long'])
     // The outage begins just before a renewal is due.
@@ -134,15 +148,13 @@ test.concurrent.for([
   ...on(['worker -A'], ['Redis'], 'poison'),
   ...on(['worker --import', 'worker -A'], ['Redis', 'classic', 'quorum'], 'poison of all'),
 ])('with %s on %s, a %s fails alone', { timeout }, async ([kind, broker, poison], context) => {
-  const { fleet, names, send } = await deploy(context, kind, broker)
+  const { fleet, names, send, spawn } = await deploy(context, kind, broker)
   await send(poison, 0.5)
   for (const name of harmless) await send(name, 2)
   const isOver = () => new Set(names('ended')).size === harmless.length
   for (let starts = 1; !isOver(); starts++) {
     expect(starts).toBeLessThan(20)
-    const { child } = fleet.spawn(commands[kind](JSON.parse(fleet.env['APP_OPTIONS']).defaultQueue), {
-      CELERIAC_HTTP_PORT: '0',
-    })
+    const { child } = spawn()
     writeFileSync(`${fleet.env['EFFECT_LOG']}.pid`, String(child.pid))
     await until(() => expect(isOver() || child.signalCode !== null).toBe(true), {
       timeoutMs: 180_000,

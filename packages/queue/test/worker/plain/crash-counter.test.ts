@@ -21,7 +21,7 @@ it.each([
     let [deaths, isAlive] = [0, false]
     for (const name of ['slow', 'crash', 'quick', 'crash too', 'slow too'])
       await caller.sendTask('job', [name])
-    for (let round = 0; round < (isLimited ? 600 : 60) && parked.length < 2; round++) {
+    for (let round = 0; round < (isLimited ? 600 : 60) && parked.length + ended.length < 5; round++) {
       if (!isAlive) {
         const broker = await connect()
         let isDead = false
