@@ -1,4 +1,5 @@
 /** Plays a scenario on workers in memory, and notes what their handlers and the caller see. It judges nothing. */
+import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
 import { limitedApp } from '../limits/limited-app.ts'
 import { added } from './releases/added.ts'
@@ -85,6 +86,13 @@ export async function play(scenario: Scenario) {
   })
   const callOf = (id: string) => calls.find(({ ids }) => ids.includes(id))
   const pass = (seconds: number, stepS = 1) => rig.pass(seconds * 1_000, stepS * 1_000)
+  /** Moves the clock only if the work waits for it, as a lookup does for a worker that does not answer. */
+  async function passUntil<Result>(work: Promise<Result>, stepS: number): Promise<Result> {
+    const ended = work.then(() => true)
+    for (let turn = 0; !(await Promise.race([ended, setImmediate(false)])); turn++)
+      if (turn > 200) await pass(stepS)
+    return work
+  }
   const listFailures = async (filter = {}) => {
     const found = []
     for await (const failure of caller.failures(filter)) found.push(failure)
@@ -133,10 +141,7 @@ export async function play(scenario: Scenario) {
     else if (step.do === 'revoke without workers') {
       const versions = workers.map((each) => each.version)
       for (const each of workers.slice()) await endWorker(each)
-      let isStopped = false
-      void Promise.all(stopping).then(() => (isStopped = true))
-      // oxlint-disable-next-line no-unmodified-loop-condition -- The workers stop while the clock moves.
-      while (!isStopped) await pass(1)
+      await passUntil(Promise.all(stopping), 1)
       await revoke(pick(calls, step))
       await revoke(await send(step.call))
       for (const each of versions) await startWorker(each)
@@ -154,7 +159,7 @@ export async function play(scenario: Scenario) {
       if (call !== undefined) await revoke(call)
     } else if (step.do === 'look') {
       const { n, ids } = pick(calls.slice(-4), step)
-      const { state, isCertain, input, tags } = await caller.findCall(ids.at(-1))
+      const { state, isCertain, input, tags } = await passUntil(caller.findCall(ids.at(-1)), 0.25)
       note('look', { n, id: ids.at(-1), state, isCertain, input, tags })
     } else if (step.do === 'kill' || step.do === 'restart') {
       const ended = pick(workers, step)
