@@ -113,7 +113,7 @@ celeriac.Client().train("hist_gbdt", pandas.read_csv("${file}"${isTimed ? ', par
     celeriac('models', 'register', name, join(folder, `${week}.pkl`), '--sample', file),
 }
 
-/** The version that serves, and its mean squared error or Brier score. A refusal of the callers' rows is the worst answer. */
+/** The version that serves, and its squared error or Brier score for each row. A refusal of the callers' rows is the worst answer. */
 async function probe(name: string, rows: Record<string, unknown>[]) {
   const { primary } = await platform.api.json<any>('GET', `/api/v1/models/${name}/route`)
   const { signature } = await platform.api.json<any>(
@@ -131,7 +131,7 @@ async function probe(name: string, rows: Record<string, unknown>[]) {
       if (!String(error).includes('422')) throw error
       return null
     })
-  if (answer === null) return { version: primary.version, loss: Infinity }
+  if (answer === null) return { version: primary.version, losses: [Infinity] }
   const losses: number[] = answer.predictions.map(({ predict_result: value, probabilities }, index) => {
     const truth = complete[index]!['y'] as number
     return probabilities === undefined
@@ -141,7 +141,18 @@ async function probe(name: string, rows: Record<string, unknown>[]) {
           0,
         )
   })
-  return { version: primary.version, loss: losses.reduce((sum, loss) => sum + loss, 0) / losses.length }
+  return { version: primary.version, losses }
+}
+
+const mean = (values: number[]) => values.reduce((sum, value) => sum + value, 0) / values.length
+
+/** Two honest trainings differ by 5% too, and by more on a small probe. Up to 25%, a loss must also exceed two standard errors. */
+function isWorse(after: number[], before: number[]): boolean {
+  if (mean(after) > 1.25 * mean(before) || mean(after) === Infinity) return true
+  const differences = after.map((loss, row) => loss - before[row]!)
+  const loss = mean(differences)
+  const error = Math.sqrt(mean(differences.map((each) => (each - loss) ** 2)) / after.length)
+  return loss > Math.max(0.05 * mean(before), 2 * error)
 }
 
 async function play(table: string, way: keyof typeof ways, seed: number) {
@@ -166,12 +177,11 @@ async function play(table: string, way: keyof typeof ways, seed: number) {
     })
     if (before === null) continue
     entries.push({
-      week: `${name} ${week}: ${kind}`,
+      week: `${name} ${week}: ${kind}, error × ${(mean(after.losses) / mean(before.losses)).toFixed(2)}`,
       isSpoilt,
       followsSpoilt: weeks[week - 1].isSpoilt,
       serves: after.version !== before.version,
-      // Two honest trainings differ by a few percent too.
-      isWorse: after.loss > 1.05 * before.loss || after.loss === Infinity,
+      isWorse: isWorse(after.losses, before.losses),
     })
   }
   return entries

@@ -109,20 +109,23 @@ def run(ctx: Context) -> None:
     if model.is_object:
         facts |= {"isolated": True, "library_versions": library_versions(model)}
 
+    sample_uri = ctx.table(0).uri if ctx.has_input(0) else None
+
     def write(place: str) -> None:
         source, target = uris.join(upload, "model"), uris.join(place, model.file)
         with storage.open_read(source) as original, storage.open_write(target) as copy:
             shutil.copyfileobj(original, copy)
         scorer = {"file": None, "reason": f"an imported model is run by {predictor.library}"}
         copied, hashing = ImportedModel(place, model.sidecar), hash_files if may_run_code else None
-        written, _ = write_deployment(place, copied, [], facts | {"scorer": scorer}, stored, "python", None, hashing)
+        sidecar = facts | {"scorer": scorer} | ({"evaluated": sample_uri} if sample_uri else {})
+        written, _ = write_deployment(place, copied, [], sidecar, stored, "python", None, hashing)
         for finding in describe_outside_files(written):
             ctx.warn("outside_files", finding["message"])
 
     ctx.progress(2, 3, "packing", at_once=True)
     uri = ctx.write_deployment(0, write)
     facts["positive"] = None if model.positive is None else label_text(model.positive)
-    ctx.deployment(description(ctx, uri, facts | compare_with_pinned(ctx, model, None, SpacedRows())))
+    ctx.deployment(description(ctx, uri, facts | compare_with_pinned(ctx, model, sample_uri, SpacedRows())))
     checked = "a made-up row" if sample is None else f"{rows.num_rows} rows"
     print(f"packed {facts['name']}: {predictor.algorithm}, {rows.num_columns} inputs, tried on {checked}")
 

@@ -122,7 +122,7 @@ def _apply(plan: Plan, cells: pa.Table, read: Callable[[pa.Table], pd.DataFrame]
 
 
 class Training:
-    """A version's model with its rows. `evaluated` is the scored table behind the version's metrics."""
+    """A version with its rows. `evaluated` is the table behind its metrics, or the sample of an import."""
 
     def __init__(self, ctx: Context, model: ModelArtifact, evaluated: str | None, sampler: Sampler) -> None:
         self._ctx, self._evaluated, self._sampler = ctx, evaluated, sampler
@@ -149,8 +149,8 @@ class Training:
     @cached_property
     def judged(self) -> Answerer:
         """The model that was evaluated. After a split by time, another one serves, which was fitted on all rows."""
-        uri = read_sidecar(self._evaluated).get("model") if self._evaluated else None
-        if uri in (None, self.served.model.uri):
+        uri = (scored := _find_scored_rows(self._evaluated)) and scored.sidecar.get("model")
+        if not uri or uri == self.served.model.uri or self.served.model.is_uploaded:
             return self.served
         other = _open_model(uri)
         is_alike = all(other.sidecar.get(key) == self.served.model.sidecar.get(key) for key in ("algorithm", "target"))
@@ -159,13 +159,14 @@ class Training:
     @cached_property
     def trained(self) -> Part | None:
         """The rows that `judged` was fitted on. An imported model has its sample instead, if that."""
-        uri = self.judged.model.sidecar.get("fitted_on")
+        model = self.judged.model
+        uri = self._evaluated if model.is_uploaded else model.sidecar.get("fitted_on")
         return self._find_raw_rows(TableArtifact(uri)) if uri else None
 
     @cached_property
     def held_out(self) -> Part | None:
         """The evaluated rows, or else the other side of the split."""
-        if self.trained is None:
+        if self.trained is None or self.served.model.is_uploaded:
             return None
         table = _find_scored_rows(self._evaluated) or _find_other_side(self.judged.model)
         part = table and self._find_raw_rows(table)
