@@ -2,20 +2,17 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'
-import { ensurePython } from './python-env.mjs'
 import { requireOperatorSystem } from './system.mjs'
 
 requireOperatorSystem('npm start')
 ensurePackages()
 build()
-const python = await ensurePython({ root, log: console.error })
 const child = spawn(
   process.execPath,
   [join(root, 'apps', 'cli', 'bin', 'celeriac.cjs'), 'standalone', ...process.argv.slice(2)],
   {
     cwd: root,
     stdio: 'inherit',
-    env: { ...process.env, ...python.env, CELERIAC_PYTHON: python.python },
   },
 )
 // The platform stops itself in order; this process only passes the wish on and waits.

@@ -66,6 +66,8 @@ export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
   readonly hasWorker?: boolean
   /** Default: whether a worker consumes the queue of `dc`. An embedded worker does that even without a platform. */
   readonly hasComputePlatform?: boolean
+  /** Throws if no worker can ever get a call of this queue. */
+  readonly checkTaskQueue?: ((queue: string) => void) | undefined
   /** The data directory, if the database is embedded. Only then can data sets be linked to files. */
   readonly embeddedDataDir?: string | undefined
   /** It serves one command, perhaps without the installation's settings, so it fires no schedules and deletes nothing. */

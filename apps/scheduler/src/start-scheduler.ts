@@ -128,6 +128,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     broker: taskBroker,
     topology,
     clock: systemClock,
+    checkTaskQueue: parts.checkTaskQueue,
     settings: parts.notifications ?? {},
     logger: logger.child({ component: 'notifier' }),
     metrics: metrics.register(notificationMetricTable),

@@ -64,7 +64,7 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
   const { fleetView, intake, judge, liveFeed, locks, notifier, pools } = components
   const { predictions, probe, recorder, retention, workers, broker } = components
   const { taskBroker, hasTaskBroker, isTaskBrokerRedis, hasTeams, history, logger } = components
-  const { store, topology, clock, metrics, basePath = '' } = parts
+  const { store, topology, clock, metrics, checkTaskQueue, basePath = '' } = parts
   const groups = parts.workerGroups ?? []
   const { algorithms, artifacts, version, corsOrigins, isBehindProxy, invocationsModel = null } = parts
   const coding = { artifacts, accounts, codeRole: parts.codeRole ?? 'admin' }
@@ -82,6 +82,7 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
     hasTeams,
     admission,
     hasTaskBroker,
+    checkTaskQueue,
     refreshFile: components.refreshFile,
   }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
@@ -127,6 +128,7 @@ export function wireApi(parts: SchedulerParts, components: Components): ReturnTy
         history,
         taskBroker,
         isTaskBrokerRedis,
+        checkTaskQueue,
         topology,
         fleet: fleetView,
       },

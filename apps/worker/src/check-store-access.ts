@@ -30,6 +30,8 @@ export async function checkStoreAccess(
 ): Promise<void> {
   if (!isObjectStore(root)) return
   await checkArtifactStore(root, { isReadOnly })
+  // An operator reports the problem if Python is created only later.
+  if (python.prepare !== undefined) return
   const args = ['-c', probeStore, root.replace(/\/+$/, ''), isReadOnly ? 'read' : 'write']
   // If Python does not start at all, the pool reports that.
   const answer = await promisify(execFile)(python.command, args, {

@@ -30,10 +30,11 @@ export async function executorsByQueue(
     readonly logs: LogLimits
     /** Their secrets are masked in what `dc` and custom executors report. `local` does that itself. */
     readonly connections?: Connections
+    readonly onDraining?: () => void
     readonly warm?: PredictFleet['warm']
   },
 ): Promise<ReadonlyMap<string, Executor>> {
-  const { topology, local, dc, modules, context, logs, connections = {}, warm } = parts
+  const { topology, local, dc, modules, context, logs, connections = {}, warm, onDraining } = parts
   const known = [...builtInQueues, ...(dc === undefined ? [] : ['dc']), ...Object.keys(modules)]
   const unknown = names.filter((name) => !known.includes(name))
   const problems = unknown.map((name) =>
@@ -50,7 +51,11 @@ export async function executorsByQueue(
       })),
     )
   const served = new Map<string, Executor>()
-  if (names.includes('local')) served.set(topology.executorQueue('local'), reportServing(local, { warm }))
+  if (names.includes('local'))
+    served.set(topology.executorQueue('local'), {
+      ...reportServing(local, { warm }),
+      ...(onDraining && { onDraining }),
+    })
   if (dc !== undefined && names.includes('dc'))
     served.set(topology.executorQueue('dc'), reportServing(withMasking(dc, connections), { warm }))
   for (const [name, module] of Object.entries(modules))

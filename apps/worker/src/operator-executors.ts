@@ -32,6 +32,7 @@ import { logLimitsOf, type LogSettings } from './log-limits.ts'
 import { createMaterializeCommand } from './materialize-command.ts'
 import { createPreviewCommand } from './preview/preview-command.ts'
 import { pythonCommand } from './python-command.ts'
+import type { DeferredPython } from './python/deferred-python.ts'
 import { createTableQueryCommand } from './table-query-command.ts'
 import { withArrowFiles } from './with-arrow-files.ts'
 import { executorsByQueue } from './executors-by-queue.ts'
@@ -45,6 +46,8 @@ export type OperatorSettings = Pick<
     readonly isDemo?: boolean
     /** The worker serves one command, which should not wait for models that it does not use. */
     readonly isOnDemand?: boolean
+    /** Given if Python is created when it is first needed. Custom executors and compute platforms cannot use it. */
+    readonly deferredPython?: DeferredPython | undefined
   } & Partial<
     Pick<
       WorkerConfig,
@@ -59,7 +62,7 @@ export type OperatorSettings = Pick<
 export interface OperatorExecutors {
   readonly byQueue: ReadonlyMap<string, Executor>
   readonly predict: NonNullable<TaskWorkerOptions['predict']> | null
-  /** The Python pool of operators; null where `local` is not served: it is not started then. */
+  /** The Python pool of operators; null if it does not start with the worker, because `local` is not served or Python is deferred. */
   readonly pool: LocalExecutor | null
   /** Commands of remote control that need Python. */
   readonly commands?: TaskWorkerOptions['commands']
@@ -87,10 +90,8 @@ export async function operatorExecutors(
 ): Promise<OperatorExecutors> {
   const { topology, logger, clock, metrics } = parts
   const { concurrency, taskMemoryMib, maxTasksPerChild, maxMemoryPerChildMib = null } = settings
-  const python = await pythonCommand(settings, (step) =>
-    logger.info({ step }, 'making the Python environment'),
-  )
-  logger.info({ python: python.command }, 'using Python')
+  const { deferredPython: deferred } = settings
+  const python = await choosePython(settings, logger)
   const { artifactUrl = null, dataDir = '.' } = settings
   const onlyPredicts = served.every((name) => name === 'predict')
   const artifactRoot = artifactRootUrl({ artifactUrl, dataDir })
@@ -145,6 +146,8 @@ export async function operatorExecutors(
     logs,
     connections,
     warm: async (uri, options) => fleet?.warm(uri, options) ?? null,
+    // A stop must not wait for the build.
+    onDraining: () => deferred?.stop(),
   })
   // Also without predictions, so that every worker exposes the same series.
   const server = new ModelServer({
@@ -165,15 +168,31 @@ export async function operatorExecutors(
     ? { queue: topology.executorQueue('predict'), runtime: server, prefetch: predictPrefetch }
     : null
   const commands = {
-    [checkConnectionsCommand]: (given: JsonObject) => checkConnections(given, connections, python),
+    [checkConnectionsCommand]: (given: JsonObject) => checkConnections(given, connections, python, deferred),
     ...(served.includes('local') && {
-      [checkImportsCommand]: (given: JsonObject) => checkImports(given, python),
-      [previewCommand]: createPreviewCommand(local, connections, clock),
+      [checkImportsCommand]: async (given: JsonObject) => {
+        const command = deferred === undefined ? python.command : deferred.command
+        // A warning about missing packages is not worth building an environment.
+        return command === null ? { names: [] } : checkImports(given, { ...python, command })
+      },
+      [previewCommand]: createPreviewCommand(local, connections, clock, deferred),
       [tableQueryCommand]: createTableQueryCommand(local, clock),
       [materializeCommand]: createMaterializeCommand(local, clock),
     }),
   }
-  return { byQueue, predict, commands, connect, pool: served.includes('local') ? local : null }
+  const pool = served.includes('local') && deferred === undefined ? local : null
+  return { byQueue, predict, commands, connect, pool }
+}
+
+async function choosePython(settings: OperatorSettings, logger: Logger): Promise<PythonCommand> {
+  const { deferredPython: deferred } = settings
+  if (deferred !== undefined)
+    return { ...(await pythonCommand({ ...settings, python: 'python3' })), prepare: deferred.prepare }
+  const python = await pythonCommand(settings, (step) =>
+    logger.info({ step }, 'making the Python environment'),
+  )
+  logger.info({ python: python.command }, 'using Python')
+  return python
 }
 
 /** Adds the start method, and one warning for all pools if operators can see the secrets of the data directory. */

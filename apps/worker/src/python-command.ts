@@ -1,14 +1,17 @@
-import { acceptsRelayedSpans, builtinAlgorithmsDir } from '@celeriac/runtime'
+import { acceptsRelayedSpans, builtinAlgorithmsDir, systemClock } from '@celeriac/runtime'
 import { fileUrlOf, isBelow } from '@celeriac/artifacts'
 import type { PythonCommand } from '@celeriac/executors'
 import { pythonSystem } from '@celeriac/runtime/system'
 import path from 'node:path'
 import { inheritedEnvironment } from './config.ts'
-import { chooseOperatorPython, chooseSdkPython } from './python/choose-python.ts'
+import { chooseOperatorPython, chooseSdkPython, findOperatorPython } from './python/choose-python.ts'
+import { DeferredPython } from './python/deferred-python.ts'
 import { findPython } from './python/ensure-python.ts'
 import { explainUnsupported, isTooOld, probe, type Machine } from './python/interpreters.ts'
 import { readInstallation, shownPath } from './python/place.ts'
 import { findWheelPython } from './python/wheel-environment.ts'
+
+export type { DeferredPython }
 
 const thisMachine = (): Machine => ({ env: inheritedEnvironment(), system: pythonSystem() })
 
@@ -51,6 +54,22 @@ export async function pythonCommand(
       ...(environmentsMib === undefined ? {} : { CELERIAC_ENVIRONMENTS_MIB: String(environmentsMib) }),
     },
   }
+}
+
+/** The interpreter for operators, or null if an environment has to be created first. */
+export async function findReadyPython(): Promise<string | null> {
+  return findOperatorPython(await readInstallation(), thisMachine())
+}
+
+/** Each build looks for interpreters again, so it finds a Python that was installed after the start. */
+export function deferPython(log: (line: string) => void): DeferredPython {
+  return new DeferredPython(async (onProgress, signal) => {
+    const report = (line: string): void => {
+      log(line)
+      onProgress(line)
+    }
+    return chooseOperatorPython(await readInstallation(), { ...thisMachine(), signal }, report)
+  }, systemClock)
 }
 
 /** Null: there is none, or its artifacts lie in it under a name of their own, which may not exist yet. */

@@ -241,6 +241,22 @@ test('the deadline of an earlier start does not end an attempt that another work
   expect(harness.task('a')).toMatchObject({ state: 'failed', error: { code: 'TASK_TIMED_OUT' } })
 })
 
+test('the time limit starts when the worker has finished preparing', () => {
+  const harness = new RunHarness([{ id: 'a', timeoutMs: 1_000 }]).start()
+  const attempt = { ordinal: 0, attempt: 1 }
+  const progress = { current: 0, total: 1, message: '' }
+  const stateAfter = (ms: number): string => {
+    harness.now += ms
+    harness.send({ type: 'deadline_passed', ...attempt })
+    return harness.task('a').state
+  }
+  harness.begin('a')
+  harness.send({ type: 'progressed', ...attempt, progress: { ...progress, preparing: true } })
+  expect(stateAfter(600_000)).toBe('running')
+  harness.send({ type: 'progressed', ...attempt, progress })
+  expect([stateAfter(30_999), stateAfter(1)]).toEqual(['running', 'failed'])
+})
+
 const aTask = { name: 'tasks.add', args: [1, 2], kwargs: {}, queue: null }
 
 test('a plain task that never told of a start ends at its deadline, and is tried again as its policy says', () => {

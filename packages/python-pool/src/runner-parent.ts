@@ -11,6 +11,11 @@ import { parseExited, type ExitedFrame } from './frames.ts'
 export interface PythonCommand {
   /** The interpreter. */
   readonly command: string
+  /**
+   * Given if the interpreter may not exist yet. It creates it if necessary, and its result takes precedence over `command`.
+   * Rejects with EXECUTOR_UNAVAILABLE, and tries again at the next call.
+   */
+  readonly prepare?: (onProgress?: (line: string) => void) => Promise<string>
   /** What precedes `--socket`. @default ['-P', '-m', 'celeriac.runner'] */
   readonly args?: readonly string[]
   /** The whole environment of the Python processes: nothing is inherited besides. */

@@ -53,6 +53,7 @@ interface Expected {
 
 export class Runner {
   readonly #options: RunnerOptions
+  #python: PythonCommand
   #socket: RunnerSocket | null = null
   #opening: Promise<RunnerSocket> | null = null
   #parent: RunnerParent | null = null
@@ -66,6 +67,7 @@ export class Runner {
 
   constructor(options: RunnerOptions) {
     this.#options = options
+    this.#python = options.python
   }
 
   get isUp(): boolean {
@@ -84,7 +86,11 @@ export class Runner {
 
   async start(): Promise<void> {
     this.#isStopped = false
-    const { clock, logger } = this.#options
+    const { python, clock, logger } = this.#options
+    if (python.prepare !== undefined) {
+      this.#python = { ...python, command: await python.prepare() }
+      if (this.#isStopped) throw new AppError('EXECUTOR_UNAVAILABLE', 'the executor was stopped')
+    }
     this.#opening = RunnerSocket.open({
       clock,
       logger,
@@ -139,10 +145,10 @@ export class Runner {
   }
 
   #launch(): void {
-    const { python, clock, logger, startTimeoutMs } = this.#options
+    const { clock, logger, startTimeoutMs } = this.#options
     const socket = this.#socket
     if (this.#isStopped || socket === null) return
-    const parent = new RunnerParent(python, socket, {
+    const parent = new RunnerParent(this.#python, socket, {
       clock,
       logger,
       listener: {

@@ -27,6 +27,8 @@ export interface CallDeps {
   readonly taskBroker: Broker
   readonly fleet?: Pick<Fleet, 'taskSite'>
   readonly isTaskBrokerRedis?: boolean
+  /** Throws if no worker can ever get a call of this queue. */
+  readonly checkTaskQueue?: ((queue: string) => void) | undefined
   readonly topology: Pick<Topology, 'prefix' | 'controlExchange' | 'celeryQueue'>
   readonly logger: Logger
   readonly clock: Clock

@@ -15,7 +15,7 @@ const invalidField = (field: string, reason: string, message: string): AppError 
     details: { reason, problems: [{ ...fieldProblem(`body.${field}`, message) }] },
   })
 
-/** @throws AppError VALIDATION_BODY_INVALID, CONFLICT_HISTORY_OFF, BROKER_UNAVAILABLE */
+/** @throws AppError VALIDATION_BODY_INVALID, CONFLICT_HISTORY_OFF, CONFLICT_NO_TASK_WORKER, BROKER_UNAVAILABLE */
 export async function callTask(request: CallTaskBody, deps: CallDeps): Promise<SentTaskCallView> {
   const history = requireHistory(deps)
   const { name, queue = deps.topology.celeryQueue, priority = 0 } = request
@@ -23,6 +23,7 @@ export async function callTask(request: CallTaskBody, deps: CallDeps): Promise<S
     throw invalidField('name', 'task_reserved', 'names that begin with celeriac. or celery. are reserved')
   if (isReservedQueue(queue, deps.topology.prefix))
     throw invalidField('queue', 'queue_reserved', 'this queue is reserved for the platform; name another')
+  deps.checkTaskQueue?.(queue)
 
   const [id, at] = [deps.newId(), deps.clock.now()]
   const [eta, expiresAt] = [request.countdown_s, request.expires_s].map((seconds) =>

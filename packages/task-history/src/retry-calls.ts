@@ -173,6 +173,7 @@ async function send(
 ): Promise<TaskCallOutcomeView[]> {
   const history = requireHistory(deps)
   requireTaskBroker(deps)
+  for (const { queue } of planned.values()) deps.checkTaskQueue?.(queue)
   const retries = [...planned.keys()].map((taskId) => ({ taskId, retryId: deps.newId() }))
   const claims = new Map(
     (await history.claimCallRetries({ retries, leaseMs })).map((claim) => [claim.taskId, claim]),

@@ -19,6 +19,7 @@ type Name = keyof typeof jsonOutputs
 
 const tested = new Set<string>()
 let platform: Platform
+let taskRedis: Awaited<ReturnType<typeof useTestRedis>>
 
 /** One data set, the demo's run with two models, and a run that failed. */
 beforeAll(async () => {
@@ -28,7 +29,9 @@ beforeAll(async () => {
   holds('demo', stdout)
   platform.env['CELERIAC_NOTIFY_TARGETS'] =
     '{"team": {"kind": "task", "task": "tell", "queue": "told", "on": ["failure"]}}'
-  await platform.start({ args: ['--json'] })
+  taskRedis = await useTestRedis()
+  const taskBroker = `${taskRedis.url}?global_keyprefix=${taskRedis.keyPrefix}`
+  await platform.start({ args: ['--json', '--broker-url', taskBroker] })
   holds('standalone', await firstLine(platform.schedulers[0]!.process))
   given.run = (JSON.parse(stdout) as { run: { id: string } }).run.id
   given.file = join(platform.dataDir, 'table.csv')
@@ -47,7 +50,10 @@ beforeAll(async () => {
   for (const name of ['naps', 'sleeps'] as const)
     given[name] = (await platform.api.submit(aDocument(name, 'algo_local_test_sleep', '{seconds: 600}'))).id
 })
-afterAll(() => platform?.destroy())
+afterAll(async () => {
+  await platform?.destroy()
+  await taskRedis?.close()
+})
 
 const aDocument = (name: string, algorithm: string, params = '{}'): string =>
   `{name: ${name}, dag: {operator_list: [only], operator_rels: {}, operator_details: {only: {algo_name: ${algorithm}, params: ${params}}}}}`

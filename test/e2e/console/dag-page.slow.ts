@@ -1,4 +1,5 @@
 /** The history of a DAG, its backfills and its schedules, as a person on call meets them. */
+import { useTestRedis } from '@celeriac/testkit'
 import type { DagGridView, ScheduleView } from '@celeriac/contracts/http'
 import { readFile } from 'node:fs/promises'
 import type { Browser, Locator, Page } from 'playwright-core'
@@ -11,15 +12,19 @@ import { button, countStates, patience, rerunFailedDays } from './scenarios/dag-
 
 let platform: Platform
 let browser: Browser
+let redis: Awaited<ReturnType<typeof useTestRedis>>
 
 beforeAll(async () => {
   platform = await Platform.create('embedded')
+  redis = await useTestRedis()
+  platform.env['CELERIAC_TASK_BROKER_URL'] = `${redis.url}?global_keyprefix=${redis.keyPrefix}`
   browser = await startBrowser()
   await platform.start()
 })
 afterAll(async () => {
   await browser?.close()
   await platform?.destroy()
+  await redis?.close()
 })
 
 const open = (): Promise<Console> =>

@@ -22,6 +22,7 @@ const tasksSource = (broker: string): string => `
 import { Celeriac } from ${JSON.stringify(join(root, 'apps/cli/dist/bundles/chunks/index.js'))}
 import { z } from ${JSON.stringify(join(root, 'node_modules/zod/index.js'))}
 export const app = new Celeriac({ broker: ${JSON.stringify(broker)} })
+app.task('mail.send', z.tuple([]), () => {})
 let calls = 0
 app.task('billing.charge', z.tuple([]), () => {
   if (calls++ === 0) throw new RangeError('the card was declined')
@@ -70,8 +71,10 @@ async function confirm(page: Page, name: string): Promise<void> {
 }
 
 test('an empty installation shows first steps, and never claims that all is well without the server', async () => {
-  await untilKinds([])
-  const console = await open()
+  const empty = await (await Platform.create('embedded')).start({ concurrency: 1 })
+  onTestFinished(() => empty.destroy())
+  const console = await Console.open(browser, { server: empty.api.url, token: 'test-token' })
+  onTestFinished(() => console.close())
   const page = await console.goto('/')
   await page.getByRole('link', { name: /Build a DAG/ }).waitFor()
   const well = page.getByText('Nothing needs your attention.')
@@ -81,6 +84,19 @@ test('an empty installation shows first steps, and never claims that all is well
   await page.route('**/api/v1/attention*', (route) => route.abort())
   await page.getByText('The server is not responding.').waitFor()
   expect(await well.count()).toBe(0)
+})
+
+test.each([
+  ['en', ['Needs attention', 'Latest calls', 'Due next'], 'Succeeded'],
+  ['zh', ['需要处理', '最近的调用', '即将运行'], '成功'],
+] as const)('with tasks and no DAG, Home opens on the calls (%s)', async (language, headings, state) => {
+  const console = await open({ language })
+  const page = await console.goto('/')
+  await expect.poll(() => page.getByRole('heading', { level: 2 }).allInnerTexts()).toEqual(headings)
+  const { id } = await call('POST', 'task-calls', { name: 'mail.send' })
+  const row = page.getByRole('listitem').filter({ has: page.locator(`a[href$="/tasks/${id}"]`) })
+  await row.getByText(state).waitFor()
+  expect(await console.findings()).toEqual([])
 })
 
 test('a pool is made, paused, found on Home, resumed, and removed; others are imported', async () => {

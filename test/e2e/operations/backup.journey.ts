@@ -2,7 +2,7 @@ import { createAmqpBroker } from '@celeriac/broker'
 import { encodeStarted } from '@celeriac/contracts'
 import type { Delivery } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
-import { dataSet } from '@celeriac/testkit'
+import { dataSet, useTestRedis } from '@celeriac/testkit'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -129,6 +129,12 @@ async function holdRuns(platform: Platform, worker: string) {
 
 async function setup(mode: Mode) {
   const platform = await Platform.create(mode)
+  if (mode === 'embedded') {
+    // A call cannot wait in the in-memory broker.
+    const redis = await useTestRedis()
+    onTestFinished(() => redis.close())
+    platform.env['CELERIAC_TASK_BROKER_URL'] = `${redis.url}?global_keyprefix=${redis.keyPrefix}`
+  }
   onTestFinished(() => platform.destroy())
   await platform.start({ concurrency: 1 })
   await platform.api.uploadFile('id=1&name=credit', dataSet('UCI_Credit_Card'))

@@ -26,7 +26,8 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
   const shared = { topology, logger, clock: createSteadyClock(), metrics: createMetrics() }
   const hasTaskWorker = await usesTaskBroker(config)
   const app = hasTaskWorker || config.import.length === 0 ? null : await loadTaskApp(config.import)
-  const queues = queuesOf(config, app === null ? [] : (app.listServedQueues?.() ?? [topology.celeryQueue]))
+  const taskQueues = app === null ? [] : (app.listServedQueues?.() ?? [topology.celeryQueue])
+  const queues = queuesOf(config, taskQueues)
   const settings = { ...config, platforms: config.platforms ?? [], queues }
   let prepared: PreparedWorker | undefined
   const python: Service = {
@@ -49,7 +50,11 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
     name: 'platform',
     start: async (signal) => {
       const { buildPlatformServices } = await import('./platform-services.ts')
-      built = await buildPlatformServices(config, shared, { settings, prepared, hasTaskWorker })
+      built = await buildPlatformServices({ ...config, taskQueues }, shared, {
+        settings,
+        prepared,
+        hasTaskWorker,
+      })
       running = await startServices(built.services, { logger, signal })
     },
     stop: async () => running?.stop(),

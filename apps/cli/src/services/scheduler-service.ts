@@ -14,6 +14,7 @@ import { runLimitsOf } from '@celeriac/workflows'
 import { cliVersion } from '../version.ts'
 import { recordScheduler } from './data-directory.ts'
 import type { StandaloneConfig } from './standalone-config.ts'
+import { createTaskQueueCheck } from './task-queue-check.ts'
 
 export interface Entrance {
   readonly url: string
@@ -38,7 +39,7 @@ type GivenPart =
 
 /** Settings reach a scheduler in this one way, whether it has a process of its own or shares one with a worker. */
 export function schedulerService(
-  config: Pick<StandaloneConfig, keyof typeof schedulerConfigSchema>,
+  config: Pick<StandaloneConfig, keyof typeof schedulerConfigSchema | 'taskQueues'>,
   parts: Pick<SchedulerParts, GivenPart>,
 ): Service & { readonly entrance: () => Entrance; readonly earlyServer: Service } {
   const { publicUrl, ...frontDoor } = resolveFrontDoor(config)
@@ -65,6 +66,7 @@ export function schedulerService(
         retention: retentionPolicyOf(config),
         isHistoryOn: config.taskHistory,
         taskBrokerUrl: config.brokerUrl === config.amqpUrl ? null : config.brokerUrl,
+        checkTaskQueue: createTaskQueueCheck(config),
         notifications: { ...config, publicUrl },
         http: { ...address, early },
         limits: runLimitsOf(config),

@@ -10,6 +10,7 @@ import {
   type ConfigOf,
 } from '@celeriac/runtime'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
+import type { DeferredPython } from '@celeriac/worker/python'
 import { workerConfigSchema } from '@celeriac/worker/config'
 
 const { queues: _queues, amqpUrl: _amqpUrl, ...workerSettings } = workerConfigSchema
@@ -53,4 +54,9 @@ export const demoConfigSchema = {
   }),
 } as const
 
-export type StandaloneConfig = ConfigOf<typeof standaloneConfigSchema> & { readonly isOnDemand?: boolean }
+export type StandaloneConfig = ConfigOf<typeof standaloneConfigSchema> & {
+  readonly isOnDemand?: boolean
+  /** The queues of plain tasks that the worker of this process serves on the engine's broker. */
+  readonly taskQueues?: readonly string[]
+  readonly deferredPython?: DeferredPython | undefined
+}

@@ -16,6 +16,7 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
     params: scheduleParams,
     answers: { 202: { description: 'What was started', schema: firingSchema } },
     errors: [
+      'CONFLICT_NO_TASK_WORKER',
       'NOT_FOUND_SCHEDULE',
       'NOT_FOUND_DAG',
       'CONFLICT_DAG_ARCHIVED',

@@ -100,6 +100,7 @@ export const scheduleRoutes: readonly Route<ScheduleRouteDeps>[] = [
     body: jsonBody(createScheduleBodySchema, exactArguments),
     answers: { 201: created },
     errors: [
+      'CONFLICT_NO_TASK_WORKER',
       'CONFLICT_SCHEDULE_EXISTS',
       'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',
@@ -156,6 +157,7 @@ export const scheduleRoutes: readonly Route<ScheduleRouteDeps>[] = [
     body: jsonBody(putScheduleBodySchema, exactArguments),
     answers: { 200: described('The schedule was replaced'), 201: created },
     errors: [
+      'CONFLICT_NO_TASK_WORKER',
       'CONFLICT_SCHEDULE_OWNED',
       'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',
@@ -186,6 +188,7 @@ export const scheduleRoutes: readonly Route<ScheduleRouteDeps>[] = [
     body: jsonBody(patchScheduleBodySchema, exactArguments),
     answers: { 200: described('The updated schedule') },
     errors: [
+      'CONFLICT_NO_TASK_WORKER',
       'NOT_FOUND_SCHEDULE',
       'CONFLICT_SCHEDULE_OWNED',
       'VALIDATION_PARAMETERS_INVALID',

@@ -47,7 +47,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
     },
     body: jsonBody(callTaskBodySchema, { isSecret: true, revise: withExactArguments }),
     answers: { 202: { description: 'The broker has the call', schema: sentTaskCallSchema } },
-    errors: ['CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
+    errors: ['CONFLICT_HISTORY_OFF', 'CONFLICT_NO_TASK_WORKER', 'BROKER_UNAVAILABLE'],
     handle: async ({ body }, deps) => ({ status: 202, body: await callTask(body, deps) }),
   }),
   defineRoute('GET /api/v1/task-calls/{id}', {
@@ -75,7 +75,13 @@ export const callRoutes: readonly Route<CallDeps>[] = [
     params: taskParams,
     body: jsonBody(retryTaskCallBodySchema, { optional: true, isSecret: true, revise: withExactArguments }),
     answers: { 200: { description: 'The new call was sent, now or earlier', schema: taskCallOutcomeSchema } },
-    errors: ['NOT_FOUND_TASK', 'CONFLICT_TASK_RETRY', 'CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
+    errors: [
+      'NOT_FOUND_TASK',
+      'CONFLICT_TASK_RETRY',
+      'CONFLICT_HISTORY_OFF',
+      'CONFLICT_NO_TASK_WORKER',
+      'BROKER_UNAVAILABLE',
+    ],
     handle: ({ params, body }, deps) => ok(retryCall(params.id, body, deps)),
   }),
   defineRoute('GET /api/v1/task-stats', {

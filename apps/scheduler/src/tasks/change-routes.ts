@@ -72,7 +72,7 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
     audit: auditChanges(callsRetried),
     body: jsonBody(retryTaskCallsBodySchema),
     answers: changes,
-    errors: ['CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
+    errors: ['CONFLICT_HISTORY_OFF', 'CONFLICT_NO_TASK_WORKER', 'BROKER_UNAVAILABLE'],
     handle: (input, deps) => changeCalls('retry', retryCalls, input, deps),
   }),
   defineRoute('POST /api/v1/task-revocations', {

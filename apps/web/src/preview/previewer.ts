@@ -30,7 +30,13 @@ export interface Previewer {
 
 const dataCodes: ReadonlySet<string> = new Set(['data_error', 'preview_failure', 'dataset_missing'])
 /** A worker may come back, so a preview that failed for these reasons is tried again. */
-const passingCodes: ReadonlySet<string> = new Set(['no_worker', 'no_answer', 'busy', 'unreachable'])
+const passingCodes: ReadonlySet<string> = new Set([
+  'no_worker',
+  'no_answer',
+  'busy',
+  'python_pending',
+  'unreachable',
+])
 const retryMs = 15_000
 
 /** Runs one preview at a time. When one ends, the latest draft is next. `onFindings` follows each answer. */

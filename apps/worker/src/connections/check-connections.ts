@@ -7,6 +7,7 @@ import {
 import { isOpenToTeams, type JsonObject } from '@celeriac/core'
 import type { PythonCommand } from '@celeriac/executors'
 import { execFile } from 'node:child_process'
+import type { DeferredPython } from '../python/deferred-python.ts'
 import type { Connections } from './connections-setting.ts'
 import { createWorkerMasker, includeConnections } from './redaction.ts'
 import { selectConnections } from './with-connections.ts'
@@ -19,16 +20,22 @@ export async function checkConnections(
   request: JsonObject,
   connections: Connections,
   python: PythonCommand,
+  deferred?: DeferredPython,
 ): Promise<ConnectionCheckReply> {
   const { names: asked, teams, timeout_s: timeoutS } = connectionCheckRequestSchema.parse(request)
   const names = asked.filter((name) => isOpenToTeams(connections[name]?.allowList, teams))
   const json = selectConnections(connections, names)
+  const delay = await deferred?.check()
+  if (delay) {
+    const message = `not checked: ${delay.message}${delay.state === 'pending' ? '; try again in a minute' : ''}`
+    return Object.keys(json).map((name) => ({ name, ok: false, message }))
+  }
   const { maskText } = includeConnections(createWorkerMasker(connections), connections, names)
   const limitS = timeoutS + connectionCheckMarginS
   const results = await new Promise<ConnectionCheckReply>((resolve) => {
     const options = { env: python.env, timeout: limitS * 1_000, killSignal: 'SIGKILL' } as const
     const child = execFile(
-      python.command,
+      deferred?.command ?? python.command,
       ['-P', '-m', 'celeriac.connection_check'],
       options,
       (error, stdout, stderr) => {

@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Connections } from '../connections/connections-setting.ts'
+import type { DeferredPython } from '../python/deferred-python.ts'
 import { runPreviewStep } from './preview-step.ts'
 import { walkPlan } from './walk-plan.ts'
 
@@ -20,12 +21,15 @@ export function createPreviewCommand(
   executor: LocalExecutor,
   connections: Connections,
   clock: Clock,
+  deferred?: DeferredPython,
 ): (given: JsonObject) => Promise<JsonObject> {
   let turn: Promise<unknown> = Promise.resolve()
   let open = 0
 
   async function answer(given: JsonObject): Promise<PreviewReply> {
     const request = previewRequestSchema.parse(given)
+    const delay = await deferred?.check()
+    if (delay) return { operators: null, python: delay }
     if (open >= mostPreviews) return { operators: null }
     const deadline = clock.now() + request.timeout_s * 1_000
     const preview = async (): Promise<PreviewedOperator[]> => {

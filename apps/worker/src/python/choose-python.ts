@@ -21,13 +21,21 @@ export async function chooseOperatorPython(
   machine: Machine,
   log: Log,
 ): Promise<string> {
+  const ready = await findOperatorPython(installation, machine)
+  return ready ?? (await ensureEnvironment(installation, machine, { log })).python
+}
+
+/** Null if an environment has to be created first. */
+export async function findOperatorPython(
+  installation: Installation,
+  machine: Machine,
+): Promise<string | null> {
   const own = findWheelPython(installation, machine.env)
   if (own !== null) return own
   const made = await findPython(installation, machine.env)
   if (made !== null) return made.python
   const present = await probe(['python3'], machine)
-  if (present !== null && isEquipped(present)) return present.executable
-  return (await ensureEnvironment(installation, machine, { log })).python
+  return present !== null && isEquipped(present) ? present.executable : null
 }
 
 /**

@@ -104,7 +104,7 @@ export async function ensureEnvironment(
     })
   const python = interpreters[0].executable
   const onWait = (): void => log('waiting for another process that is creating the Python environment')
-  return withFileLock(`${directory}.lock`, { python, onWait }, async (lock) => {
+  return withFileLock(`${directory}.lock`, { python, onWait, signal: machine.signal }, async (lock) => {
     const made = await findFinished([directory], installation, wish)
     return made ?? build(directory, installation, { wish, machine, interpreters, lock, log })
   })
@@ -176,6 +176,7 @@ async function build(
     try {
       return await makeEnvironment(directory, installation, { ...parts, base })
     } catch (error) {
+      parts.lock.signal?.throwIfAborted()
       failures.push(`${base.executable}: ${messageOf(error)}`)
     }
   }

@@ -1,3 +1,4 @@
+import { killGroup } from '@celeriac/runtime/system'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -46,7 +47,16 @@ export async function runPython(
   args: readonly string[],
   { lock, onLine }: { readonly lock?: FileLock; readonly onLine?: (line: string) => void } = {},
 ): Promise<string> {
-  const child = spawn(python, args, { stdio: ['ignore', 'pipe', 'pipe', lock?.fd] })
+  const stopping = lock?.signal
+  stopping?.throwIfAborted()
+  // In a group of its own, it can be killed with its children, and Ctrl-C does not look like a failed build.
+  const detached = stopping !== undefined
+  const child = spawn(python, args, { stdio: ['ignore', 'pipe', 'pipe', lock?.fd], detached })
+  const kill = (): void => {
+    if (child.pid !== undefined) killGroup(child.pid)
+  }
+  stopping?.addEventListener('abort', kill)
+  child.once('close', () => stopping?.removeEventListener('abort', kill))
   const output: string[] = []
   const errors: string[] = []
   if (child.stdout === null || child.stderr === null) throw new Error('the pipes of the command are missing')

@@ -39,6 +39,8 @@ const testPackages = { pytest: '7', jsonschema: '4.17', hypothesis: '6.60' } as 
 export interface Machine {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly system: PythonSystem
+  /** Ends the build of an environment. */
+  readonly signal?: AbortSignal | undefined
 }
 
 const interpreterSchema = z.object({

@@ -143,6 +143,10 @@ export const operatorTaskSchema = named(
         current: z.number(),
         total: z.number(),
         message: z.string(),
+        preparing: z
+          .literal(true)
+          .exactOptional()
+          .describe('The worker is creating its Python environment, so the time limit has not started.'),
         job: remoteJobSchema
           .exactOptional()
           .describe('The job on a compute platform, for the executor `dc`.'),

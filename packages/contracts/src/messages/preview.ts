@@ -80,6 +80,9 @@ export const previewedOperatorSchema = z.object({
 })
 export type PreviewedOperator = z.output<typeof previewedOperatorSchema>
 
-/** `operators` is null if the worker has too many other previews. */
-export const previewReplySchema = z.object({ operators: z.array(previewedOperatorSchema).nullable() })
+/** `operators` is null if the worker has too many other previews, or if `python` says why it has no Python yet. */
+export const previewReplySchema = z.object({
+  operators: z.array(previewedOperatorSchema).nullable(),
+  python: z.object({ state: z.enum(['pending', 'failed']), message: z.string() }).optional(),
+})
 export type PreviewReply = z.output<typeof previewReplySchema>

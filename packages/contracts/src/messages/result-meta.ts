@@ -27,6 +27,7 @@ export const taskProgressSchema = z.object({
   current: z.number().nonnegative(),
   total: z.number().nonnegative(),
   message: z.string().max(1_000).default(''),
+  preparing: z.literal(true).exactOptional(),
   job: remoteJobSchema.exactOptional(),
 })
 

@@ -144,6 +144,11 @@ export const errorCodes = {
     'The filter may select calls that the history has not recorded, and workers could not recognize them.',
   ),
   CONFLICT_HISTORY_OFF: code(409, false, 'This scheduler keeps no task history (`CELERIAC_TASK_HISTORY`).'),
+  CONFLICT_NO_TASK_WORKER: code(
+    409,
+    false,
+    'No worker can get the call, because the broker of `celeriac standalone` is in memory. Set `CELERIAC_TASK_BROKER_URL`.',
+  ),
   CONFLICT_QUEUE_RESERVED: code(409, false, 'The queue belongs to the engine, or a worker still serves it.'),
   CONFLICT_TASK_PLAIN: code(
     409,

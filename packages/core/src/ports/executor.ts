@@ -150,6 +150,8 @@ export interface Executor {
    * adopted. An executor without this method is told to cancel.
    */
   handBack?(attemptId: string, reason: string): void
+  /** The worker has begun to stop and waits for its attempts. An attempt that fails now goes back to its queue. */
+  onDraining?(): void
   /** Takes up an attempt that an earlier worker started outside of this process; null when there is none. */
   adopt(attempt: OperatorAttempt, listener: AttemptListener): Promise<AttemptHandle | null>
 }

@@ -101,6 +101,8 @@ export interface TaskProgress {
   readonly current: number
   readonly total: number
   readonly message: string
+  /** The worker is still preparing to run the attempt, so its time limit has not started. */
+  readonly preparing?: true
   /** Present when the attempt runs on a compute platform. */
   readonly job?: RemoteJob
 }

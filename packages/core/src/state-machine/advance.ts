@@ -22,7 +22,7 @@ import { countItems, withItems } from '../runs/items.ts'
 import type { DagPlan } from '../plans/plan.ts'
 import { lockOf } from './locks.ts'
 import { onRerunRequested, onSkipRequested } from './rerun.ts'
-import type { FanOut, OperatorTask, Run, RunHead } from '../runs/run.ts'
+import type { FanOut, OperatorTask, Run, RunHead, TaskProgress } from '../runs/run.ts'
 import { RunDraft } from './run-draft.ts'
 import { decideTask, settle } from './settle.ts'
 import { isFinalTaskState } from './states.ts'
@@ -159,9 +159,7 @@ function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext
     case 'started':
       return onStarted(draft, task, event, ctx)
     case 'progressed':
-      if (task.state !== 'running') return 'nothing_to_do'
-      draft.put({ ...task, progress: event.progress })
-      return null
+      return onProgressed(draft, task, event.progress, ctx)
     case 'succeeded':
       return onSucceeded(draft, task, event, ctx)
     case 'failed':
@@ -240,6 +238,18 @@ function onStarted(
     draft.put({ ...task, worker, startedAt, isLeased, progress: null })
   } else if (isLeased !== task.isLeased) draft.put({ ...task, isLeased })
   else return 'duplicate'
+  return null
+}
+
+function onProgressed(
+  draft: RunDraft,
+  task: OperatorTask,
+  progress: TaskProgress,
+  ctx: AdvanceContext,
+): IgnoredWhy | null {
+  if (task.state !== 'running') return 'nothing_to_do'
+  const isPrepared = task.progress?.preparing === true && progress.preparing !== true
+  draft.put({ ...task, progress, ...(isPrepared && { startedAt: ctx.now }) })
   return null
 }
 

@@ -55,8 +55,11 @@ export function wakeOfTask(run: Pick<Run, 'plan'>, task: OperatorTask): Wake | n
  * From when the time limit counts. Most Celery workers report no start, so a plain task is timed from when it became
  * ready, until a start is reported.
  */
-function timedSince({ state, startedAt, readyAt }: OperatorTask, isPlainTask: boolean): Instant | null {
-  if (state === 'running') return startedAt
+function timedSince(
+  { state, startedAt, readyAt, progress }: OperatorTask,
+  isPlainTask: boolean,
+): Instant | null {
+  if (state === 'running') return progress?.preparing === true ? null : startedAt
   return isPlainTask && state === 'queued' ? readyAt : null
 }
 

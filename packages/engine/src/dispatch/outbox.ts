@@ -171,6 +171,8 @@ export class Outbox {
   #encode(task: ReadyAttempt): Encoded | null {
     try {
       const message = attemptMessage(task.run, task.ordinal, this.#deps)
+      if (message !== null && task.executor === plainTaskExecutor)
+        this.#deps.checkTaskQueue?.(message.routingKey)
       return message === null ? null : { task, message }
     } catch (error) {
       this.#fail(task, failureOf(error))

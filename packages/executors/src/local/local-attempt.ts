@@ -1,14 +1,16 @@
-import { isAppError, type JsonObject } from '@celeriac/core'
+import { isAppError, messageOf, type JsonObject } from '@celeriac/core'
 import { LogBudget, type JobEnd, type PoolChild, type PythonPool } from '@celeriac/python-pool'
 import { Attempt, type AttemptOptions } from '../attempts.ts'
 import { operatorTaskOf } from '../operator-task.ts'
 import { describeExcess } from './memory/memory-failure.ts'
 import type { GuardedAttempt, MemoryExcess, MemoryGuard } from './memory/memory-guard.ts'
-import { isTainted, mayBeSignalled, ofError, outcomeOf } from './outcome.ts'
+import { failed, isTainted, mayBeSignalled, ofError, outcomeOf } from './outcome.ts'
 
 interface LocalAttemptOptions extends AttemptOptions {
   readonly deliveryId: string
   readonly pool: PythonPool
+  /** Given if the pool has to be started first. That may take minutes, which no time limit counts. */
+  readonly startPool: ((onProgress: (line: string) => void) => Promise<void>) | null
   readonly host: JsonObject | undefined
   readonly memoryBytes: number | null
   readonly memoryGuard: MemoryGuard
@@ -30,6 +32,25 @@ export class LocalAttempt extends Attempt<LocalAttemptOptions> {
   }
 
   start(): void {
+    const { startPool, listener } = this.options
+    if (startPool === null) return this.#acquire()
+    const isWaiting = (): boolean => this.status === 'waiting'
+    startPool((message) => {
+      if (isWaiting()) listener.onProgress({ current: 0, total: 1, message, preparing: true })
+    }).then(
+      () => {
+        if (!isWaiting()) return
+        listener.onProgress({ current: 0, total: 1, message: '' })
+        this.#acquire()
+      },
+      (error: unknown) =>
+        this.finish(
+          isAppError(error) ? ofError(error) : failed('EXECUTOR_UNAVAILABLE', messageOf(error), {}),
+        ),
+    )
+  }
+
+  #acquire(): void {
     const endsProcess = this.options.attempt.algoName.endsWith('_python')
     this.#withdraw = this.options.pool.acquire({
       // A used process has libraries and connections that the next built-in operator would have to load again.

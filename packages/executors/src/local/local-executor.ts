@@ -117,6 +117,16 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
   const countTakenCores = (): number => [...attempts.values()].reduce((sum, each) => sum + each.takenCores, 0)
   const spares = new Set<string>()
   let deliveries = 0
+  const { prepare } = options.python
+  /** Python may not exist yet, so the pool starts with the first attempt. */
+  let isDeferred = prepare !== undefined
+  let isStopped = false
+
+  const startPool = async (onProgress: (line: string) => void): Promise<void> => {
+    await prepare?.(onProgress)
+    if (!isStopped) await pool.start()
+    isDeferred = false
+  }
 
   const run = (attempt: OperatorAttempt, listener: AttemptListener): AttemptHandle => {
     const running = attempts.get(attempt.attemptId)
@@ -131,6 +141,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
       listener,
       deliveryId: `d${++deliveries}`,
       pool,
+      startPool: isDeferred ? startPool : null,
       host: options.host,
       countTakenCores,
       clock,
@@ -145,13 +156,14 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
   }
 
   const stop = async (): Promise<void> => {
+    isStopped = true
     for (const attempt of attempts.values()) attempt.kill('the executor was stopped')
     await pool.stop()
   }
 
   return {
     name,
-    start: () => pool.start(),
+    start: () => (isDeferred ? Promise.resolve() : pool.start()),
     waitForLaunch: () => pool.runner.waitForLaunch(),
     stop,
     run,

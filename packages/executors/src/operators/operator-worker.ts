@@ -114,7 +114,9 @@ export class OperatorWorker extends SlotConsumer<
     this.#freezes?.stop()
     this.#stopTicking?.()
     this.#stopListening?.()
-    return super.stopTaking()
+    const stopped = super.stopTaking()
+    this.options.executor.onDraining?.()
+    return stopped
   }
 
   /** A paused worker takes no tasks, and gives back those that did not start. */

@@ -10,6 +10,8 @@ export interface BeatDeps extends PassDeps {
   readonly broker: Broker
   /** Scheduled plain tasks go here. @default `broker` */
   readonly taskBroker?: Broker
+  /** Throws if no worker can ever get a call of this queue. */
+  readonly checkTaskQueue?: ((queue: string) => void) | undefined
   readonly topology: Topology
   readonly algorithms: AlgorithmCatalog
   readonly clock: Clock

@@ -27,7 +27,10 @@ interface Outgoing {
  */
 export async function publishTasks(
   codec: MessageCodec,
-  deps: Pick<BeatDeps, 'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'metrics' | 'name'>,
+  deps: Pick<
+    BeatDeps,
+    'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'metrics' | 'name' | 'checkTaskQueue'
+  >,
 ): Promise<number> {
   const { store, broker, logger, metrics } = deps
   // Without a connection nothing is taken, so that nothing has to wait for the end of a lease afterwards.
@@ -38,10 +41,13 @@ export async function publishTasks(
   const outgoing: Outgoing[] = []
   for (const task of tasks) {
     try {
+      deps.checkTaskQueue?.(task.task.queue ?? deps.topology.celeryQueue)
       outgoing.push({ id: task.id, message: messageOf(task, codec, deps) })
     } catch (error) {
       if (!isAppError(error)) throw error
-      failures.push({ id: task.id, code: error.code, message: error.message })
+      // It was fired before a restart. It stays in the outbox until there is a task broker again.
+      if (error.code !== 'CONFLICT_NO_TASK_WORKER')
+        failures.push({ id: task.id, code: error.code, message: error.message })
       logger.warn(
         { err: error, schedule: task.scheduleName, task_id: task.id },
         'scheduled task cannot be sent',

@@ -21,7 +21,15 @@ export interface PreviewWorkerDeps {
 
 /** Why a whole preview did not run. */
 export interface Unchecked {
-  readonly code: 'invalid' | 'parameters' | 'too_large' | 'no_worker' | 'no_answer' | 'busy'
+  readonly code:
+    | 'invalid'
+    | 'parameters'
+    | 'too_large'
+    | 'no_worker'
+    | 'no_answer'
+    | 'busy'
+    | 'python_pending'
+    | 'no_python'
   readonly message: string
 }
 
@@ -41,7 +49,9 @@ export async function askWorker(
     const given = JSON.parse(JSON.stringify(request)) as TaskObject
     const timeout = request.timeout_s + transitS
     const replies = await requests.request(previewCommand, given, { destination: [worker.name], timeout })
-    const operators = previewReplySchema.safeParse(replies.get(worker.name)).data?.operators
+    const { operators, python } = previewReplySchema.safeParse(replies.get(worker.name)).data ?? {}
+    if (python !== undefined)
+      return { code: python.state === 'pending' ? 'python_pending' : 'no_python', message: python.message }
     if (operators === null)
       return { code: 'busy', message: `${worker.name} is busy with other previews; try again` }
     const message = `${worker.name} sent no preview; see its log, and check that it is as new as the scheduler`

@@ -27,9 +27,11 @@ import { checkScheduleSources, namesDataset, resolveSourceNames } from './check-
 import { findSchedule } from './dag-schedules.ts'
 import { settingsAt } from './schedule-times.ts'
 import { targetOf } from './views.ts'
+import type { StartRuleDeps } from '../teams/admit-starts.ts'
+import { taskQueueOf } from '../teams/plan-uses.ts'
 import type { GuardDeps } from '../teams/admit-writes.ts'
 
-export interface ScheduleDeps extends GuardDeps {
+export interface ScheduleDeps extends GuardDeps, Pick<StartRuleDeps, 'topology' | 'checkTaskQueue'> {
   readonly store: Store
   readonly algorithms: AlgorithmCatalog
 }
@@ -40,15 +42,17 @@ type ScheduleBody = z.output<typeof putScheduleBodySchema>
 export async function createSchedule(
   name: string,
   { when, target, ...input }: ScheduleBody,
-  { store, algorithms, teamGuard, hiddenTeams }: ScheduleDeps,
+  deps: ScheduleDeps,
 ): Promise<ScheduleRecord> {
+  const { store, algorithms, teamGuard } = deps
   await requireValues(target, store, algorithms)
   const spec = await resolveWhen(when, target, { store, teamGuard })
   const settings = requireDue(settingsAt(await store.readClock(), spec, input))
   const schedule = { ...settings, name, target: targetOf(target) }
   requireFitting(schedule)
+  requireTaskWorker(schedule, deps)
   await refuseArchivedTarget(schedule, store)
-  await requireSources(schedule, { store, algorithms, hiddenTeams })
+  await requireSources(schedule, deps)
   // The route's ownership rule has checked the target, whose team gets the schedule.
   return store.createSchedule({ ...schedule, team: teamGuard?.touchedTeam ?? teamGuard?.chooseTeam() })
 }
@@ -56,12 +60,13 @@ export async function createSchedule(
 export async function replaceSchedule(
   known: ScheduleRecord,
   { when, target, ...input }: ScheduleBody,
-  { store, algorithms, teamGuard, hiddenTeams }: ScheduleDeps,
+  deps: ScheduleDeps,
 ): Promise<ScheduleRecord> {
+  const { store, algorithms, teamGuard } = deps
   await requireValues(target, store, algorithms)
   requireOwn(known)
   const spec = await resolveWhen(when, target, { store, teamGuard })
-  return change(known, { store, algorithms, hiddenTeams }, (before, now) => ({
+  return change(known, deps, (before, now) => ({
     settings: requireDue(changedSettings(before, now, spec, input)),
     target: targetOf(target),
   }))
@@ -70,15 +75,14 @@ export async function replaceSchedule(
 export async function patchSchedule(
   name: string,
   body: PatchScheduleBody,
-  { store, algorithms, teamGuard, hiddenTeams }: ScheduleDeps,
+  deps: ScheduleDeps,
 ): Promise<ScheduleRecord> {
+  const { store, algorithms, teamGuard } = deps
   const known = await findSchedule(name, store)
   if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
   if (body.target !== undefined) await requireValues(body.target, store, algorithms)
   const when = body.when && (await resolveWhen(body.when, body.target ?? known.target, { store, teamGuard }))
-  return change(known, { store, algorithms, hiddenTeams }, (before, now) =>
-    patched(before, now, { ...body, when }),
-  )
+  return change(known, deps, (before, now) => patched(before, now, { ...body, when }))
 }
 
 async function resolveWhen(
@@ -107,6 +111,7 @@ async function change(
     const { id, version: fromVersion } = before
     const { settings, target } = changeOf(before, await store.readClock())
     requireFitting({ ...settings, target })
+    requireTaskWorker({ ...settings, target }, deps)
     await refuseArchivedTarget({ ...settings, target }, store)
     // A schedule whose source was removed can still be disabled.
     if (!isDeepStrictEqual([settings.spec, target], [before.spec, before.target]))
@@ -189,6 +194,14 @@ async function requireSources(schedule: NewSchedule, deps: ScheduleDeps): Promis
   throw new AppError('VALIDATION_SCHEDULE_INVALID', `${first.path}: ${first.message}`, {
     details: { problems: problems.map((problem) => ({ ...problem })) },
   })
+}
+
+/** A disabled schedule sends nothing, so it may be prepared before there is a task broker. */
+function requireTaskWorker(
+  { isEnabled, target }: Pick<ScheduleRecord, 'isEnabled' | 'target'>,
+  deps: ScheduleDeps,
+): void {
+  if (isEnabled && target.kind === 'task') deps.checkTaskQueue?.(taskQueueOf(target.queue, deps).name)
 }
 
 /** Throws CONFLICT_SCHEDULE_OWNED. */

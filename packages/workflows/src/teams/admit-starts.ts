@@ -1,4 +1,4 @@
-/** The rules for runs that no request starts: firings and child runs. Each function throws AUTH_FORBIDDEN. */
+/** The rules for runs that no request starts: firings and child runs. Each function throws AUTH_FORBIDDEN, or as `checkTaskQueue` does. */
 import {
   AppError,
   describeOwner,
@@ -23,6 +23,8 @@ import { admitInputs, objectOfSource, requireUsable, type PinnedRun } from './ad
 export interface StartRuleDeps extends UseDeps {
   /** With one team, no rule applies and nothing is queried. */
   readonly hasTeams?: () => boolean
+  /** Throws if no worker can ever get a call of this queue. */
+  readonly checkTaskQueue?: ((queue: string) => void) | undefined
 }
 
 type Schedule = Pick<ScheduleRecord, 'name' | 'spec'>
@@ -124,6 +126,7 @@ export async function admitScheduledTask(
   queue: string | null,
   deps: StartRuleDeps,
 ): Promise<void> {
+  deps.checkTaskQueue?.(taskQueueOf(queue, deps).name)
   if (deps.hasTeams?.() !== true) return
   for (const target of await deps.store.findOwners([taskQueueOf(queue, deps)]))
     await requireTeamOfSchedule(schedule, target, deps.store)

@@ -27,7 +27,13 @@ export async function validateWithData(
   const { runCode: code = false, rows, param: parameters } = flags
   const submission = { client, io, flags: { ...flags, syntaxCheck: false, plan: !code, draft: true } }
   const { warnings: problems, ...answer } = await submitDocument(file, submission, async (text) => {
-    const found = await client.previewDag(text, { parameters, rows, code })
+    const preview = (): Promise<PreviewView> => client.previewDag(text, { parameters, rows, code })
+    let found = await preview()
+    // The server waits for a while before each of these answers.
+    for (let shown = ''; found.unchecked?.code === 'python_pending'; found = await preview()) {
+      if (found.unchecked.message !== shown) io.err(legible(found.unchecked.message))
+      shown = found.unchecked.message
+    }
     // The files of a step are uploaded only if it runs.
     return { ...found, warnings: found.problems.filter((each) => code || each.code !== 'unknown_bundle') }
   })

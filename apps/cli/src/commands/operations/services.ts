@@ -15,7 +15,7 @@ import { consoleLink } from '../accounts/console.ts'
 import { migrateCommand } from './migrate.ts'
 import { workerCommand } from '../workers/worker.ts'
 import { closeNewFiles, dataDirectoryService } from '../../services/data-directory.ts'
-import { preparePython } from '../../services/prepare-python.ts'
+import { prepareOrDeferPython } from '../../services/prepare-python.ts'
 import { serviceLogger } from '../../services/process-logger.ts'
 import { endSoon, readyNote, readyReport, runUntilStopped } from '../../services/run-until-stopped.ts'
 import { loadTsxIfNeeded } from '../../services/typescript-loader.ts'
@@ -57,11 +57,11 @@ export const serviceCommands: AddCommands = (program, cli) => {
       await loadTsxIfNeeded(config.import)
       const logger = serviceLogger('standalone', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
-      const python = await preparePython(config.python, io)
+      const { note, deferredPython } = await prepareOrDeferPython(config, io)
       // With --json, this line would become a warning, and the worker logs its Python anyway.
-      if (flags['json'] !== true) io.err(`using ${python}`)
+      if (flags['json'] !== true) io.err(note)
       const { buildPlatform } = await import('../../services/platform.ts')
-      const { services, entrance } = await buildPlatform(config, logger)
+      const { services, entrance } = await buildPlatform({ ...config, deferredPython }, logger)
       const endTurn = config.databaseUrl === null ? await waitForTurn(config.dataDir, io) : undefined
       const creation = describeCreation(config)
       const announce = (): void => {

@@ -14,7 +14,7 @@ interface SetupFlags {
 export const setupCommand: AddCommands = (program, { io }) => {
   defineCommand(program, 'setup', { group: 'Services', json: 'setup' })
     .description(
-      'create the Python environment for operators; demo, standalone and worker do this automatically if it is missing',
+      'create the Python environment for operators; demo, standalone and worker do this automatically when they need it',
     )
     .examples('celeriac setup', 'celeriac setup --base-python /usr/bin/python3.12')
     .jsonNote('Progress messages go to standard error.')

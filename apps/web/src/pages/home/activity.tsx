@@ -12,9 +12,9 @@ import { State } from '../../ui/state.tsx'
 import styles from './home.module.css'
 import { useTeam } from '../../app/teams.tsx'
 
-const maxRows = 6
+export const maxRows = 6
 
-type Schedules = LoadedProps<Page<ScheduleView>>['from']
+export type Schedules = LoadedProps<Page<ScheduleView>>['from']
 
 /** What runs now, what is due next, and the newest runs that have ended. */
 export function Activity({ schedules }: { readonly schedules: Schedules }) {
@@ -81,7 +81,7 @@ function Runs({ part, states }: RunsProps) {
   )
 }
 
-function DueNext({ schedules }: { readonly schedules: Schedules }) {
+export function DueNext({ schedules }: { readonly schedules: Schedules }) {
   const { t } = useTranslation('home')
   return (
     <Card title={t('due.title')} actions={<Link to="/schedules">{t('due.all')}</Link>}>

@@ -1,31 +1,57 @@
+import type { ScheduleView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { BrainCircuit, Database, Flower2, Network, Server } from 'lucide-react'
 import { lazy, Suspense } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
+import { preferences } from '../../app/preferences.ts'
 import { useTeam } from '../../app/teams.tsx'
+import { loadTexts } from '../../text/texts.ts'
 import { Card, Page } from '../../ui/page.tsx'
 import { Activity } from './activity.tsx'
 import { Attention } from './attention.tsx'
 import styles from './home.module.css'
 
 const Results = lazy(async () => ({ default: (await import('./results.tsx')).Results }))
+const TaskActivity = lazy(async () => {
+  // The states of calls have texts that Home does not load.
+  const [activity] = await Promise.all([
+    import('./task-activity.tsx'),
+    loadTexts(preferences.getState().language),
+  ])
+  return { default: activity.TaskActivity }
+})
 
 export function HomePage() {
   const { t } = useTranslation()
   const dags = useRead(requests.listDags({ limit: 1 }), { everyMs: 10_000 })
   const schedules = useRead(requests.listSchedules({ limit: 200, team: useTeam() }), { everyMs: 10_000 })
-  const isEmpty = dags.data?.items.length === 0 && schedules.data?.items.length === 0
-  const isPending = dags.isPending || schedules.isPending
+  const hasNoDags = dags.data?.items.length === 0
+  const tasks = useHasTasks(schedules.data?.items ?? [], !hasNoDags)
+  const isPending = dags.isPending || schedules.isPending || (hasNoDags && tasks === undefined)
+  const hasOnlyTasks = hasNoDags && tasks === true
+  const isEmpty = hasNoDags && tasks === false && schedules.data?.items.length === 0
   return (
     <Page title={t('nav.home')} actions={<Capacity />}>
       {isEmpty && <FirstSteps />}
       <Attention isQuiet={isEmpty || isPending} />
       <Suspense>{schedules.data?.items[0] && <Results schedules={schedules.data.items} />}</Suspense>
-      {!isEmpty && !isPending && <Activity schedules={schedules} />}
+      <Suspense>{hasOnlyTasks && <TaskActivity schedules={schedules} />}</Suspense>
+      {!isEmpty && !isPending && !hasOnlyTasks && <Activity schedules={schedules} />}
     </Page>
   )
+}
+
+/** Whether there is a call, a schedule of a task, or a worker on the task broker. Undefined while that is being read. */
+function useHasTasks(schedules: readonly ScheduleView[], isOff: boolean): boolean | undefined {
+  const calls = useRead(requests.listTaskCalls({ limit: 1 }), { everyMs: 10_000, isOff })
+  const workers = useRead(requests.listWorkers({ limit: 20 }), { everyMs: 10_000, isOff })
+  const hasCalls = calls.data?.items[0] !== undefined
+  const hasWorkers = workers.data?.items.some(({ broker }) => broker === 'tasks') === true
+  if (hasCalls || hasWorkers || schedules.some(({ target }) => 'task' in target)) return true
+  // A failed read counts as an answer, because the history may be turned off.
+  return calls.isFetched && workers.isFetched ? false : undefined
 }
 
 function Capacity() {
