@@ -1174,9 +1174,11 @@ pages:
       - says: [Clocks |]
         tests:
           - packages/queue/test/limits/unique-and-debounce.test.ts > answers a late call that was made %i ms from the end of a run with run %i
+      - says: [No other process can join the in-memory broker]
+        tests:
+          - test/e2e/standalone/task-refusals.e2e.ts
     advice:
       - If a worker that also runs DAG operators
-      - The in-memory broker of celeriac standalone
       - Calls that you purge with
       - Expired results stay in memory
       - The detailed rules
