@@ -5,7 +5,7 @@ const gib = 2 ** 30
 /** Each alert belongs to one panel. The names lack the prefix `Celeriac`. */
 export const alertsByPanel: Readonly<Record<string, string>> = {
   Models: 'PredictErrors|NoPredictWorker|Predictions.*|ScoresShifted',
-  Tasks: 'PlainTaskFailureRatioHigh|CallsLost|HistoryNotRecorded',
+  Tasks: 'PlainTaskFailureRatioHigh|CallsLost|CallsOverdue|HistoryNotRecorded',
   Queues: 'TaskBacklog|Queue.*|WorkWaitingLong|DeadLetterNotEmpty|MessagesLost',
   Schedules: 'ScheduleFailing|SchedulesOverdue',
   DAGs: 'Run.*|NoFittingWorker|TaskFailureRatioHigh|RetriesSurge|SubmissionsRefused|AlgorithmLeaking|NotificationsFailing',

@@ -24,5 +24,16 @@ test('a version omits silenced doubts, and shows only the code of those from a s
 
 test('the deploying operator can silence a doubt from another run', () => {
   const result = { deployment: { doubts: [doubt('of_another_run')] } }
-  expect(settleDoubts(result, () => undefined, ['leaking_feature']).deployment.doubts).toEqual([])
+  expect(settleDoubts(result, () => undefined, { silence: ['leaking_feature'] }).deployment.doubts).toEqual(
+    [],
+  )
+})
+
+test('what a sensitive deployment has found about its rows is hidden, and still counts', () => {
+  const findings = [{ code: 'rows_in_doubt', message: 'the column "salary" has become constant' }]
+  const result = { deployment: { comparisons: [{ version: 1, findings }] } }
+  const [compared] = settleDoubts(result, () => undefined, { sensitivity: 'declared' }).deployment.comparisons
+  expect(compared.findings).toEqual([
+    { code: 'rows_in_doubt', message: expect.not.stringContaining('salary') },
+  ])
 })

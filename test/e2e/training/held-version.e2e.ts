@@ -29,7 +29,7 @@ async function train(count: number, inRupees = count) {
 async function ask() {
   const body = JSON.stringify({ rows: [{ age: 5, km: 30_000 }] })
   const answers = await Promise.all(
-    Array.from({ length: 8 }, () => platform.api.json<any>('POST', '/api/v1/models/cars/predict', body)),
+    Array.from({ length: 8 }, () => platform.api.json('POST', '/api/v1/models/cars/predict', body)),
   )
   return [
     ...new Set(

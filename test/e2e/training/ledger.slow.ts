@@ -115,18 +115,15 @@ celeriac.Client().train("hist_gbdt", pandas.read_csv("${file}"${isTimed ? ', par
 
 /** The version that serves, and its squared error or Brier score for each row. A refusal of the callers' rows is the worst answer. */
 async function probe(name: string, rows: Record<string, unknown>[]) {
-  const { primary } = await platform.api.json<any>('GET', `/api/v1/models/${name}/route`)
-  const { signature } = await platform.api.json<any>(
-    'GET',
-    `/api/v1/models/${name}/versions/${primary.version}`,
-  )
+  const { primary } = await platform.api.json('GET', `/api/v1/models/${name}/route`)
+  const { signature } = await platform.api.json('GET', `/api/v1/models/${name}/versions/${primary.version}`)
   const inputs: string[] = signature.inputs.map((input) => input.name)
   const complete = rows.filter((row) => Object.values(row).every((cell) => cell !== null))
   const sent = complete.map((row) =>
     Object.fromEntries(inputs.filter((key) => key in row).map((key) => [key, row[key]])),
   )
   const answer = await platform.api
-    .json<any>('POST', `/api/v1/models/${name}/predict`, JSON.stringify({ rows: sent }), 'application/json')
+    .json('POST', `/api/v1/models/${name}/predict`, JSON.stringify({ rows: sent }), 'application/json')
     .catch((error: unknown) => {
       if (!String(error).includes('422')) throw error
       return null
@@ -162,10 +159,9 @@ async function play(table: string, way: keyof typeof ways, seed: number) {
   await python(join(root, 'packages/operators/tests/ledger_weeks.py'), folder, table, `${seed}`, way)
   const { weeks, ...facts } = JSON.parse(await readFile(join(folder, 'weeks.json'), 'utf8'))
   const file = join(folder, 'rows.csv')
-  const flags = [
-    ...['--target', 'y', '-p', `task=${facts.isRegression ? 'regression' : 'classification'}`],
-    ...['--algorithm', 'hist_gbdt', ...(facts.isTimed ? ['--time-col', 'when'] : [])],
-  ]
+  const task = facts.isRegression ? 'regression' : 'classification'
+  const flags = ['--target', 'y', '-p', `task=${task}`, '--algorithm', 'hist_gbdt']
+  if (facts.isTimed) flags.push('--time-col', 'when')
   const entries = []
   for (const [week, { kind, isSpoilt, probe: rows }] of weeks.entries()) {
     const before = week === 0 ? null : await probe(name, rows)

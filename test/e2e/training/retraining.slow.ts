@@ -91,7 +91,7 @@ async function celeriac(...words: string[]) {
 
 /** Gives a weekly DAG the guard that release 0.6.0 wrote: `deploy` is skipped unless the new model wins on unseen rows. */
 async function addGuard(file: string, name: string): Promise<void> {
-  const written = load(await readFile(file, 'utf8')) as any
+  const written = Object(load(await readFile(file, 'utf8')))
   const { operator_rels: edges, operator_details: operators } = written.dag
   const { test: share, time, group } = operators.split.params
   const isNumber = operators.train.params.task === 'regression'

@@ -46,7 +46,7 @@ it('makes a sensible request of a choice of nothing but the data', () => {
     transforms: ['fill_missing', 'label_encode'],
     params: { task: 'auto' },
     split: { test: 0.2, seed: 0, stratify: 'left' },
-    deploy: { name: 'leavers', alias: 'champion', on_doubt: 'hold' },
+    deploy: { name: 'leavers', alias: 'champion' },
   })
 })
 

@@ -104,10 +104,8 @@ def test_a_version_names_the_columns_that_matter_as_they_were_before_encoding(wo
 @pytest.mark.parametrize(("feature", "code"), [("delay", "leaking_feature"), ("noise", "no_better_than_baseline")])
 def test_a_version_keeps_the_doubts_of_its_training(workspace, feature, code):
     result = compare(workspace, stored(workspace, trips(1000)), "naive_bayes", x_cols=[feature])
-    version = workspace.run("algo_local_model_deploy", {"on_doubt": "hold"}, result.out(), result.out(1)).raw[
-        "deployment"
-    ]
-    assert ([doubt["code"] for doubt in version["doubts"]], version["on_doubt"]) == ([code], "hold")
+    version = workspace.run("algo_local_model_deploy", {}, result.out(), result.out(1)).raw["deployment"]
+    assert [(doubt["code"], "is_minor" in doubt) for doubt in version["doubts"]] == [(code, False)]
 
 
 @pytest.mark.parametrize(

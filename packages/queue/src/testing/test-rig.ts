@@ -178,6 +178,8 @@ export async function startRig(
   } satisfies WorkerOptions
   const worker = new Worker(createWorkerNode(workerOptions), workerOptions, [])
   const plain = worker.plain as PlainWorker
+  // Its timer would move the test's clock for as long as a handler waits.
+  plain.overdue.stop()
   const driver: Driver = new Driver({
     clock,
     broker,

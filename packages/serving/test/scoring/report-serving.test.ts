@@ -102,6 +102,8 @@ test('a version that Python serves is loaded before it is reported, unless it is
       },
     }).run(anAttempt(), aListener()).outcome
   await deploy({ held: { reason: 'serving_mismatch' } })
-  expect(await deploy({})).toMatchObject({ result: { warnings: [{ code: 'version_not_loaded' }] } })
+  expect(await deploy({})).toMatchObject({
+    result: { deployment: { load_error: 'cannot be loaded on w1: no torch' } },
+  })
   expect(warmed).toEqual([['file:///d/0', 'm']])
 })

@@ -64,7 +64,7 @@ test.each([
     algoName: 'algo_local_compare_models',
     params: { algorithms: algorithm },
   })
-  expect(operators.at(-1).params).toMatchObject({ on_doubt: 'hold' })
+  expect(operators.at(-1).params).toMatchObject({ name: 'late' })
 })
 
 test('every fault of a list is reported at its place', () => {

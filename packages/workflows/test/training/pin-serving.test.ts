@@ -16,7 +16,7 @@ function planOf(trainer: object, deployment: object) {
 }
 
 function storeWith(model: string, owner = { team: 'ours', isPrivate: false }) {
-  const route = { primary: { deployment: { positive: 'churn' } } }
+  const route = { primary: { version: 3, uri: 'file:///m', deployment: { positive: 'churn' } } }
   return {
     findModelRoute: async (name: string) => (name === model ? route : null),
     findOwners: async () => [owner],
@@ -25,7 +25,8 @@ function storeWith(model: string, owner = { team: 'ours', isPrivate: false }) {
 }
 
 const forest = { algo_name: 'random_forest', params: { target: 'y' } }
-const pinned = { 'serving:train': { positive: 'churn' } }
+const compared = { 'serving:ship': { gaps: [], versions: [{ version: 3, uri: 'file:///m' }] } }
+const pinned = { ...compared, 'serving:train': { positive: 'churn' } }
 
 test.each([
   [{ team: 'ours', isPrivate: true }, pinned],
@@ -49,5 +50,5 @@ test('a plan that was stored without rare_positive is pinned too, and a regressi
   }))
   expect(await pinServing({ ...stored, operators }, 'weekly', deps)).toEqual(pinned)
   const regression = { ...forest, params: { target: 'y', task: 'regression' } }
-  expect(await pinServing(planOf(regression, { name: 'm' }), 'weekly', deps)).toEqual({})
+  expect(await pinServing(planOf(regression, { name: 'm' }), 'weekly', deps)).toEqual(compared)
 })

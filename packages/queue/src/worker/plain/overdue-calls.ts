@@ -24,6 +24,7 @@ export class OverdueCalls {
   readonly #usualMs = new Map<string, number>()
   readonly #counts = new Map<string, number>()
   #cancelCheck: (() => void) | null = null
+  #isStopped = false
 
   constructor(deps: OverdueDeps) {
     this.#deps = deps
@@ -31,7 +32,7 @@ export class OverdueCalls {
 
   /** An idle worker needs no timer. */
   noteRunning(): void {
-    this.#cancelCheck ??= this.#deps.clock.after(checkEveryMs, () => this.#check())
+    if (!this.#isStopped) this.#cancelCheck ??= this.#deps.clock.after(checkEveryMs, () => this.#check())
   }
 
   noteEnded({ name }: PlainTask, durationMs: number): void {
@@ -48,6 +49,7 @@ export class OverdueCalls {
   }
 
   stop(): void {
+    this.#isStopped = true
     this.#cancelCheck?.()
   }
 
