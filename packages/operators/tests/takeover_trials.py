@@ -21,7 +21,8 @@ class Version(NamedTuple):
 
 
 def list_grave_doubts(deployment):
-    doubts = deployment.get("doubts", [])
+    is_explained = any(each.get("explains_leak") for each in deployment.get("comparisons", []))
+    doubts = [each for each in deployment.get("doubts", []) if not (is_explained and each["code"] == "leaking_feature")]
     return [each["code"] for each in doubts if each["code"] in HOLDING_DOUBTS and "is_minor" not in each]
 
 

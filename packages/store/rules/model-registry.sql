@@ -45,9 +45,17 @@ SET enable_hashjoin = off
 SET enable_mergejoin = off
 AS $$
 DECLARE
-	v_objections jsonb := list_objections(NEW);
+	v_objections jsonb;
 	v_hold jsonb;
 BEGIN
+	-- A column that predicted the label nearly as well for a sound version is a strong feature, and no leak.
+	IF NEW.deployment #> '{comparisons,0,explains_leak}' IS NOT NULL AND EXISTS (
+		SELECT 1 FROM model_versions v
+		WHERE v.name = NEW.name AND to_jsonb(v.version) = NEW.deployment #> '{comparisons,0,version}' AND NOT is_in_doubt(v.deployment)
+	) THEN
+		NEW.deployment := NEW.deployment || '{"has_explained_leak": true}';
+	END IF;
+	v_objections := list_objections(NEW);
 	IF v_objections <> '[]' THEN
 		NEW.deployment := NEW.deployment || jsonb_build_object('objections', v_objections, 'sound_version', (
 			SELECT CASE WHEN is_in_doubt(v.deployment) THEN v.deployment -> 'sound_version' ELSE to_jsonb(v.version) END

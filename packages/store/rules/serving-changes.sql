@@ -77,7 +77,8 @@ LANGUAGE sql IMMUTABLE
 AS $$
 	SELECT jsonb_path_query_array(
 		p_deployment,
-		'$.doubts[*] ? (@.code == "leaking_feature" || @.code == "leakage" || (@.code == "no_better_than_baseline" && !exists(@.is_minor)))'
+		'$.doubts[*] ? (@.code == "leakage" || (@.code == "leaking_feature" && !exists($.has_explained_leak))
+			|| (@.code == "no_better_than_baseline" && !exists(@.is_minor)))'
 	)
 $$;
 

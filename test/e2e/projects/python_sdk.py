@@ -78,7 +78,9 @@ def check_registry(client, labelled):
     other = client.train(
         "linear_regression", labelled, target="x", exclude=["y"], deploy="line"
     ).wait()
-    assert "celeriac models rollback line" in " ".join(other.warnings)
+    assert "celeriac models promote line --version 2" in " ".join(other.warnings)
+    assert ([held["version"] for held in other.held_versions], line.version) == ([2], 1)
+    other.model.promote()
     assert [each["name"] for each in line.info["signature"]["inputs"]] == ["city"]
     assert line.start_log(key="order", inputs=["city"])["inputs"] == ["city"]
     receipt = line.add_labels({"a": 5, "b": 99999})

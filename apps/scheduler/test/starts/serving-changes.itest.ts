@@ -114,6 +114,7 @@ test.each([
 test.each([
   ['noise', churn(0.9), churn(0.88)],
   ['a model of the prediction log', cost(10), cost(10, { target: 'label', has_logged_label: true })],
+  ['a strong feature', cost(10), cost(5, { ...leak, comparisons: [{ version: 1, explains_leak: true }] })],
   ['a better model', cost(10), cost(5)],
   ['a harder week that a worker has compared', cost(10), cost(20, compared([[1, []]]))],
   [

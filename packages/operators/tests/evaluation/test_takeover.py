@@ -58,6 +58,7 @@ def object_to(workspace, first, second, **options):
         (change(WEEK, "year", 0, 600), 'in the 100 new rows, the column "year" has become constant'),
         (change(WEEK, "y", SHUFFLED, 600), "v1 collapses on the 100 new rows"),
         (change(WEEK, "y", 0.0), "no_better_than_baseline"),
+        (change(WEEK, "y", -20.0, 670), '"y" has the value -20 in 30 rows'),
         (WEEK[:300], "cut short: it lacks 50% of the rows of v1"),
         (WEEK.drop(columns="year"), "it is clearly worse than v1"),
     ],
@@ -96,9 +97,22 @@ def test_a_corrected_file_is_not_doubted_for_differing_from_a_spoilt_one(workspa
     assert object_to(workspace, change(cars(0, 600), "y", WEEK.y[:600] * 1e3, 500), WEEK) == ""
 
 
+@pytest.mark.parametrize(("noise", "objection"), [(0.5, ""), (0.01, "leaking_feature")])
+def test_a_strong_feature_is_a_leak_only_if_it_has_become_much_stronger(workspace, noise, objection):
+    def weigh(rows, noise):
+        return rows[["year"]].assign(y=rows.year + noise * np.sin(rows.km))
+
+    assert object_to(workspace, weigh(cars(0, 600), 1.2), weigh(cars(600, 1_200), noise)) == objection
+
+
 def test_a_final_fit_is_judged_by_the_fit_before_it(workspace):
     timed = cars(0, 700).assign(when=lambda rows: rows.index, y=lambda rows: rows.y + rows.index / 20)
-    assert object_to(workspace, timed[:600], timed, learner="forest", is_timed=True) == ""
+    options = {"learner": "forest", "is_timed": True, "is_regression": True}
+    first = deploy_frame(workspace, timed[:600], **options)
+    assert deploy_frame(workspace, timed, first, **options).objections == []
+    # The fit on the earlier rows beats that of the week before, which says nothing about the latest rows.
+    spoilt = change(timed, "km", timed.km * 1_000, 600)
+    assert "has changed its scale" in deploy_frame(workspace, spoilt, first, **options).objections[0]
 
 
 def test_rows_are_judged_without_an_evaluation_and_behind_transforms(workspace):

@@ -142,10 +142,10 @@ class Model(Displayed):
         self._transport.send("DELETE", route("models", self.name, "aliases", alias))
 
     def promote(self) -> Model:
-        """Makes this version the champion. If neither a version nor an alias was named, promotes the candidate."""
+        """Makes this version the champion, or lifts its hold. Without a version or an alias, promotes the candidate."""
         body = {key: value for key, value in self._choice.items() if value is not None}
         state = self._transport.send("POST", route("models", self.name, "promote"), body)
-        return self._changed(state, state["aliases"]["champion"])
+        return self._changed(state, state["aliases"].get("champion") or Model(self._transport, self.name).version)
 
     def rollback(self) -> Model:
         """Goes back to the version that served before, and returns it."""

@@ -1,4 +1,4 @@
-"""Finds a column that has changed its scale or become constant. Messages quote no value of the earlier rows."""
+"""Finds a column that has changed its scale, become constant or got a filler. No earlier value is quoted."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ FEWEST_ROWS = 20
 # Numbers are far if they are this many times larger, or smaller, than nearly all earlier ones.
 FAR, FEWEST_FAR, FAR_SHARE = 5, 3, 0.05
 MOVED_MEDIAN = 20
+# A filler is this many usual gaps away from the nearest value.
+FILLER_GAP = 20
 # Up to here, whole numbers may be months, hours or weeks, which start again.
 CALENDAR_VALUES = 60
 RARE_SHARE, CHANCE = 0.2, 1e-4
@@ -28,7 +30,8 @@ def find_change(new: pd.Series[Any], old: pd.Series[Any], *, is_degraded: bool, 
             return "is empty" if new.isna().all() else "has become constant"
         return None
     if all(each.dtype.kind in "iuf" for each in (new, old)):
-        return _find_other_scale(new.dropna().abs().astype(float), old.dropna().abs().astype(float), is_degraded)
+        new, old = new.dropna().astype(float), old.dropna().astype(float)
+        return _find_filler(new, old) or _find_other_scale(new.abs(), old.abs(), is_degraded)
     return None
 
 
@@ -54,6 +57,18 @@ def _comes_in_blocks(values: pd.Series[Any]) -> bool:
     return bool(np.mean(np.diff(codes) != 0) < (1 - by_chance) / 2)
 
 
+def _find_filler(new: pd.Series[Any], old: pd.Series[Any]) -> str | None:
+    """Finds a repeated value such as 0 or -200 that lies outside the earlier ones, and apart from all others."""
+    counts = new[(new < old.min()) | (new > old.max())].value_counts()
+    if counts.empty or counts.iloc[0] < max(FEWEST_ROWS / 2, FAR_SHARE * len(new)):
+        return None
+    value, others = counts.index[0], np.unique(pd.concat([new, old]))
+    others = others[others != value]
+    if len(others) < FEWEST_ROWS / 2 or np.abs(others - value).min() <= FILLER_GAP * np.median(np.diff(others)):
+        return None
+    return f"has the value {value:g} in {counts.iloc[0]} rows, apart from all others"
+
+
 def _find_other_scale(new: pd.Series[Any], old: pd.Series[Any], is_degraded: bool) -> str | None:
     if len(new) < FEWEST_FAR or not old.any():
         return None
@@ -70,11 +85,13 @@ def _find_other_scale(new: pd.Series[Any], old: pd.Series[Any], is_degraded: boo
             return _describe_factor(present[is_far].median() / middle, "" if is_far.mean() > 0.9 else "some of its ")
     if len(present) >= FEWEST_ROWS and not 1 / MOVED_MEDIAN < present.median() / middle < MOVED_MEDIAN:
         return _describe_factor(present.median() / middle, "")
-    if (new == 0).sum() >= max(FEWEST_FAR, RARE_SHARE * len(new)) and old.min() > middle / FAR:
-        return "has zeros where it never had a small number"
     return None
 
 
 def _describe_factor(factor: float, which: str) -> str:
-    size = f"{float(f'{max(factor, 1 / factor):.1g}'):,.0f} times {'larger' if factor > 1 else 'smaller'}"
-    return f"has changed its scale: {which or 'its '}values are about {size} than before"
+    # A small factor may be an offset, as from Celsius to Fahrenheit, and naming it would mislead.
+    times = max(factor, 1 / factor)
+    size = f"about {float(f'{times:.1g}'):,.0f} times" if times > MOVED_MEDIAN else "much"
+    return (
+        f"has changed its scale: {which or 'its '}values are {size} {'larger' if factor > 1 else 'smaller'} than before"
+    )

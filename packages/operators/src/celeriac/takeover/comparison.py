@@ -30,6 +30,7 @@ LARGE_CELLS = 5_000_000
 # A file is cut short if it has lost this share of the rows, and gained hardly any.
 LOST_SHARE = 0.3
 FAR_LABEL = 10
+STRONG_SKILL = 0.9
 # The errors of two periods, or of fits that end in different periods, differ by this share for no fault of the rows.
 SEASONAL_LOSS = 0.3
 
@@ -41,21 +42,23 @@ def compare_with_pinned(
     comparisons = []
     for pin in ctx.datasets.get("serving", {}).get("versions", []):
         findings: list[Finding] = []
-        is_scored = False
+        facts = {"is_scored": False}
         # A version that no longer loads must not keep its successor out. The registry then compares their metrics.
         with skip_on_error(f"the comparison with v{pin['version']}"):
             new, old = Training(ctx, model, evaluated, sampler), Training.load(ctx, pin["uri"], sampler)
             if is_same_model(new, old, sampler):
-                is_scored = True
+                facts["is_scored"] = True
             else:
                 comparison = Comparison(new, old, f"v{pin['version']}")
                 for finding in comparison.list_findings():
                     findings.append(finding)  # One by one, so that an error keeps the earlier ones.
-                is_scored = comparison.is_scored
+                facts["is_scored"] = comparison.is_scored
+                if not findings and comparison.explains_leak():
+                    facts["explains_leak"] = True
             print(
                 f"compared with v{pin['version']}: {'; '.join(each['message'] for each in findings) or 'no objection'}"
             )
-        comparisons.append({"version": pin["version"], "findings": findings, "is_scored": is_scored})
+        comparisons.append({"version": pin["version"], "findings": findings, **facts})
         if not findings:
             break
     return {"comparisons": comparisons} if comparisons else {}
@@ -103,9 +106,7 @@ class Comparison:
         self.is_scored = False
 
     def list_findings(self) -> Iterator[Finding]:
-        # New rows that improve the model on rows which both tables share are not spoilt, however unusual they look.
-        on_shared = self._duel_on_theirs(self._theirs.is_unchanged)
-        if not (on_shared and on_shared.is_won()):
+        if not self._repairs_serving():
             for message in self._doubt_rows():
                 yield {"code": "rows_in_doubt", "message": message}
         if duel := self._find_lost_duel():
@@ -115,6 +116,23 @@ class Comparison:
         elif not self.is_scored and self._has_unrelated_answers():
             message = f"its answers for the sample have nothing in common with those of {self._name}"
             yield {"code": "rows_in_doubt", "message": message}
+
+    def explains_leak(self) -> bool:
+        """Whether the columns that seem to give the label away predicted it nearly as well for the serving version."""
+        warnings = self._new.served.model.sidecar.get("warnings", [])
+        columns = {name for each in warnings if each["code"] == "leaking_feature" for name in each.get("columns", [])}
+        if not columns or not columns <= set(self._old.inputs) or self._earned is None:
+            return False
+        held_out = self._score_ours(self._new.judged, self._ours.is_held_out)
+        is_strong = Skill.measure(self._earned, self._usual).value >= STRONG_SKILL
+        return held_out is not None and is_strong and bool(10 * held_out.errors.mean() >= self._earned.errors.mean())
+
+    def _repairs_serving(self) -> bool:
+        """New rows that halve the error on rows which both tables share are not spoilt, however unusual they look."""
+        if self._new.judged is not self._new.served:
+            return False  # The evaluated model has not learnt the latest rows.
+        on_shared = self._duel_on_theirs(self._theirs.is_unchanged)
+        return on_shared is not None and on_shared.is_won(least_loss=1)
 
     def _doubt_rows(self) -> Iterator[str]:
         ours, theirs, is_new = self._ours, self._theirs, ~self._ours.is_known

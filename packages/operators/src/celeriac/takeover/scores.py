@@ -87,8 +87,8 @@ class Duel(NamedTuple):
             differences.append(new**0.5 - old**0.5)  # A few enormous errors hide in the spread of their squares.
         return any(each.mean() > CLEAR * _standard_error(each) for each in differences)
 
-    def is_won(self) -> bool:
-        return Duel(self.old, self.new).is_lost()
+    def is_won(self, least_loss: float = LEAST_LOSS) -> bool:
+        return Duel(self.old, self.new).is_lost(least_loss)
 
 
 class Skill(NamedTuple):
