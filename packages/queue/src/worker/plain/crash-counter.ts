@@ -3,7 +3,7 @@
  * would end them all. The worker therefore republishes each redelivered message with a count of crashes, which restarts the
  * broker's count. A call with several crashes, a suspect, runs alone. Only the culprit then reaches the limit.
  */
-import { crashesHeader, returnsHeader } from '@celeriac/celery'
+import { crashesHeader, rescuesHeader, returnsHeader } from '@celeriac/celery'
 import type { Delivery, OutgoingMessage } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
@@ -64,12 +64,11 @@ export class CrashCounter {
   counts(delivery: Delivery): boolean {
     if (StoredCall.of(delivery) !== undefined) return false
     if (!this.#hasChildren || notedReturns(delivery, crashesHeader) > 0) return true
-    // A classic queue has no count.
+    // A classic queue has no count. At a low delivery limit, the call is first rescued and tried in a child.
     const { deliveryCount } = delivery
-    return (
-      deliveryCount === 0 ||
-      deliveryCount >= Math.min(returnsWithChildren, findDeliveryLimit(delivery, this.#deps.app))
-    )
+    const wasRescued = notedReturns(delivery, rescuesHeader) > 0
+    const limit = wasRescued ? findDeliveryLimit(delivery, this.#deps.app) : Infinity
+    return deliveryCount === 0 || deliveryCount >= Math.min(returnsWithChildren, limit)
   }
 
   /** Sends a second suspect back, and resolves with false if the broker did not take it. Gives null for any other call. */
