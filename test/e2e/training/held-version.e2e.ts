@@ -57,7 +57,8 @@ test('prices in another unit are held loudly, and neither a promotion nor a roll
   expect(await ask()).toEqual(['v3 lakhs'])
 
   for (const served of ['v2 rupees', 'v1 lakhs']) {
-    await celeriac('models', 'rollback', 'cars')
+    const { stdout, stderr } = await celeriac('models', 'rollback', 'cars')
+    expect((stdout + stderr).includes('something spoke against it')).toBe(served === 'v2 rupees')
     expect(await ask()).toEqual([served])
   }
   expect((await train(560)).code).toBe(0)

@@ -145,11 +145,16 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     query: switchQuerySchema,
     answers,
     errors: [...switchErrors, 'CONFLICT_MODEL_NO_PREVIOUS'],
-    handle({ params: { name }, query, caller, signal }, deps) {
+    async handle({ params: { name }, query, caller, signal }, deps) {
       const findTargets = async () => [(await deps.store.findRollbackVersion(name)) ?? undefined]
-      return switchModel(deps, { name, alias: championAlias, isNow: query.now, signal, findTargets }, () =>
+      const request = { name, alias: championAlias, isNow: query.now, signal, findTargets }
+      const { status, body } = await switchModel(deps, request, () =>
         deps.store.rollbackModel({ name, actor: nameOf(caller) }),
       )
+      const restored = (await deps.store.findModelRoute(name))?.primary
+      if (restored === undefined || !('objections' in restored.deployment)) return { status, body }
+      const warning = `version ${restored.version} was promoted although something spoke against it; roll back again to go further`
+      return { status, body: { ...body, warnings: [...(body.warnings ?? []), warning] } }
     },
   }),
   defineRoute('PUT /api/v1/models/{name}/traffic', {

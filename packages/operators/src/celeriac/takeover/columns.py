@@ -80,18 +80,16 @@ def _find_other_scale(new: pd.Series[Any], old: pd.Series[Any], is_degraded: boo
     low, middle, high = usual.quantile([0.01, 0.5, 0.99])
     far = 2 if is_degraded else FAR
     is_large, is_small = present > far * high, present < low / far
-    for is_far in (is_large, is_small):
+    for is_far, side in ((is_large, "larger"), (is_small, "smaller")):
         if is_far.sum() >= max(FEWEST_FAR, FAR_SHARE * len(new)):
-            return _describe_factor(present[is_far].median() / middle, "" if is_far.mean() > 0.9 else "some of its ")
+            if is_far.mean() > 0.9:
+                return _describe_factor(present.median() / middle)
+            return f"has changed its scale: {is_far.sum()} values are much {side} than before"
     if len(present) >= FEWEST_ROWS and not 1 / MOVED_MEDIAN < present.median() / middle < MOVED_MEDIAN:
-        return _describe_factor(present.median() / middle, "")
+        return _describe_factor(present.median() / middle)
     return None
 
 
-def _describe_factor(factor: float, which: str) -> str:
-    # A small factor may be an offset, as from Celsius to Fahrenheit, and naming it would mislead.
-    times = max(factor, 1 / factor)
-    size = f"about {float(f'{times:.1g}'):,.0f} times" if times > MOVED_MEDIAN else "much"
-    return (
-        f"has changed its scale: {which or 'its '}values are {size} {'larger' if factor > 1 else 'smaller'} than before"
-    )
+def _describe_factor(factor: float) -> str:
+    times, side = float(f"{max(factor, 1 / factor):.1g}"), "larger" if factor > 1 else "smaller"
+    return f"has changed its scale: its values are about {times:,.0f} times {side} than before"

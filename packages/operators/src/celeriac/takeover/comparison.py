@@ -171,7 +171,9 @@ class Comparison:
         return f"{self._name} collapses on the {count} {words}: its {metric} is {_show(value)}{before}"
 
     def _list_changed_columns(self, is_degraded: bool) -> Iterator[str]:
-        if not (self._ours.parts and self._theirs.parts):
+        # The sample of an import may be any part of its rows, so it is a standard only for another sample.
+        is_sample = self._old.served.model.is_uploaded and not self._new.served.model.is_uploaded
+        if is_sample or not (self._ours.parts and self._theirs.parts):
             return
         shared = list_comparable(*(part.table for part in self._ours.parts + self._theirs.parts))
         target = self._old.target if self._is_labelled and self._old.served.model.is_regression else None
@@ -195,6 +197,8 @@ class Comparison:
 
     def _find_lost_duel(self) -> Duel | None:
         ours, new, old = self._ours, self._new, self._old
+        if old.served.model.is_uploaded:
+            return None  # It may have been trained on any of these rows.
         on_ours = self._duel_on_ours(new.judged, old.judged, ours.is_held_out & ~ours.is_fitted)
         # The world may have changed, so a model that wins on the latest rows may lose on those of the serving version.
         if on_ours and on_ours.is_won():
