@@ -1,4 +1,10 @@
-import { hasNone, type ResultTuple, type TaskObject, type TaskValue } from '@celeriac/celery'
+import {
+  hasNone,
+  type ResultTuple,
+  type SignatureOptions,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 import { exposeBacklog } from '../backlog/app-backlog.ts'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
@@ -33,11 +39,12 @@ import { DeclaredTasks } from './declared-tasks.ts'
 import { EmbeddedWorkers, type EmbeddedWorker, type EmbeddedWorkerOptions } from './embedded-workers.ts'
 import { GroupResult, resultOfTuple } from './group-result.ts'
 import { MiddlewareStack, type Middleware } from './middleware.ts'
+import { checkNamedCall } from './named-calls.ts'
 import { checkDefaultPriorities, checkPriority } from './priorities.ts'
 import type { Sendable, SendableKwargs } from './sendable.ts'
 import { Task } from './task.ts'
 import { TaskDeclaration, type TaskDeclarationOptions, type TaskHandler } from './task-declaration.ts'
-import type { OutputOf, TaskSchema } from './task-schema.ts'
+import { andThen, type OutputOf, type TaskSchema } from './task-schema.ts'
 import { testSeam, type Substitutes, type TestSeam } from './test-seam.ts'
 
 /**
@@ -141,7 +148,7 @@ export class Celeriac {
     kwargs: SendableKwargs = {},
     { tx, ...options }: CallOptions & InTransaction = {},
   ): Promise<AsyncResult<Result>> {
-    return (await this.#caller.apply(
+    return (await this.#checkAndApply(
       signature(name, args, kwargs),
       signatureOptionsOf(options),
       tx,
@@ -155,7 +162,9 @@ export class Celeriac {
   ): Signature<Args, Result> {
     refuseArgumentList(given, 'signature(name, { args, kwargs, ...options })')
     const { args = [], kwargs = {}, ...options } = given
-    return signature(name, args, kwargs, signatureOptionsOf(options))
+    const call = signature<Args, Result>(name, args, kwargs, signatureOptionsOf(options))
+    const checked = checkNamedCall({ call, options: {} }, this.#tasks)
+    return checked instanceof Promise ? call : (checked.call as Signature<Args, Result>)
   }
 
   /**
@@ -170,7 +179,7 @@ export class Celeriac {
     refuseArgumentList(applyOptions, 'apply(signature, { args, kwargs, ...options })')
     const { args = [], kwargs = {}, tx, ...options } = applyOptions
     const given = args.length === 0 && hasNone(kwargs) ? call : withArguments(call, args, kwargs)
-    return (await this.#caller.apply(given, signatureOptionsOf(options), tx)) as AnyResult<Arrived<Result>>
+    return (await this.#checkAndApply(given, signatureOptionsOf(options), tx)) as AnyResult<Arrived<Result>>
   }
 
   /**
@@ -344,6 +353,16 @@ export class Celeriac {
       access: this.#access,
       control: () => this.control,
     })
+  }
+
+  async #checkAndApply(
+    call: Callable,
+    options: SignatureOptions,
+    tx: InTransaction['tx'],
+  ): Promise<AnyResult> {
+    if (!(call instanceof Signature)) return this.#caller.apply(call, options, tx)
+    const checked = checkNamedCall({ call, options }, this.#tasks)
+    return andThen(checked, (sent) => this.#caller.apply(sent.call, sent.options, tx))
   }
 
   async #revoke(taskIds: readonly string[], options: RevokeOptions): Promise<void> {

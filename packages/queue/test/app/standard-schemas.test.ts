@@ -3,6 +3,7 @@ import * as v from 'valibot'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { z as z3 } from 'zod3'
+import { signature } from '../../src/canvas/signature.ts'
 import { createTestQueue } from '../../src/testing/index.ts'
 
 async function inKit(options = {}) {
@@ -100,16 +101,39 @@ describe.each(Object.entries(libraries))('with %s', (_name, schemas) => {
     const { app, queue, seen, declare } = await inKit({ waitForNewerWorker: 60 })
     const { name } = declare(schemas.user)
     const home = { city: 'Bern', zip: '3000' }
-    const newer = [
-      await app.sendTask(name, [], { id: 1, nick: 'a' }),
-      await app.sendTask(name, [], { id: 2, home }, { headers: { celeriac_checked: name } }),
-    ]
-    await app.sendTask(name, [], { id: 3, home })
+    const newer = await app.applyMany([
+      signature(name, [], { id: 1, nick: 'a' }),
+      signature(name, [], { id: 2, home }, { headers: { celeriac_checked: name } }),
+    ])
+    await app.applyMany([signature(name, [], { id: 3, home })])
     await queue.advance(59)
     expect(await Promise.all(newer.map((each) => each.status()))).toEqual(['PENDING', 'PENDING'])
     await expect(newer[0].get()).rejects.toThrow('nick')
     await expect(newer[1].get()).rejects.toThrow('home.zip')
     expect(seen).toEqual([{ id: 3, plan: 'free', home: { city: 'Bern' } }])
+  })
+
+  test('a call by name is checked like delay, if the caller declares the task', async () => {
+    const { app, queue, declare } = await inKit()
+    const task = declare(schemas.user)
+    const sent: unknown[] = []
+    const kwargs = { id: 1, home: { city: 'Bern', key: 'secret' } }
+    const headers = { trace: 'a' }
+    app.use({ run: ({ kwargs, context }) => void sent.push([kwargs, context.request.headers]) })
+    await app.sendTask(task.name, [], kwargs, { headers })
+    await app.applyMany([app.signature(task.name, { kwargs, headers })])
+    await app.apply(task.s().set({ headers }), { kwargs })
+    await app.apply(task.si(kwargs), { headers })
+    await app.apply(task.s({ id: 2, home: { city: 'Chur' } }), { kwargs, headers })
+    await queue.drain()
+    const marked = expect.objectContaining({ trace: 'a', celeriac_checked: task.name })
+    expect(sent).toEqual(Array(5).fill([{ id: 1, home: { city: 'Bern' } }, marked]))
+  })
+
+  test('a call by name keeps a field that its caller does not know, so that the worker reports it', async () => {
+    const { app, declare } = await inKit()
+    const given = { id: 1, nick: 'a', home: { city: 'Bern' } }
+    await expect((await app.sendTask(declare(schemas.user).name, [], given)).get()).rejects.toThrow('nick')
   })
 
   test('a durable call keeps its input, and an event takes such a schema too', async () => {
