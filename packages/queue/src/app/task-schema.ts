@@ -29,6 +29,12 @@ export type TupleSchema =
   | { readonly _def: { readonly items: readonly unknown[] } }
   | { readonly items: readonly unknown[] }
 
+/** The objects of zod 4, zod 3 and Valibot. Their fields are a task's named parameters. */
+export type ObjectSchema =
+  | { readonly _zod: { readonly def: { readonly type: 'object' } } }
+  | { readonly shape: object }
+  | { readonly entries: object }
+
 export type MaybePromise<Value> = Value | Promise<Value>
 
 /** Costs no promise unless the schema is asynchronous. */

@@ -17,10 +17,10 @@ import {
   type CallOptions,
   type InTransaction,
 } from './call-options.ts'
-import { asArguments, type SendableKwargs, type Sendable } from './sendable.ts'
+import { asArguments, type SendableKwargs } from './sendable.ts'
 import type { SentArguments } from './task-arguments.ts'
 import type { TaskDeclaration } from './task-declaration.ts'
-import type { InputOf, TaskSchema, TupleSchema } from './task-schema.ts'
+import type { InputOf, ObjectSchema, TaskSchema, TupleSchema } from './task-schema.ts'
 import { checkedHeader } from './unknown-keys.ts'
 
 type Items<Schema extends TaskSchema> = Extract<InputOf<Schema>, readonly unknown[]>
@@ -34,10 +34,18 @@ export type DelayArguments<Schema extends TaskSchema> = Schema extends TupleSche
 
 type IsOptional<Input> = Record<never, never> extends Input ? true : undefined extends Input ? true : false
 
-/** The compiler knows neither the order of an object's fields nor the titles of a tuple's items, so those forms take anything. */
+/** The compiler does not know the titles of a tuple's items, so a tuple takes any `kwargs`. */
 type Payload<Schema extends TaskSchema> = Schema extends TupleSchema
   ? { readonly args: Readonly<Items<Schema>> } | { readonly kwargs: SendableKwargs }
-  : { readonly kwargs: InputOf<Schema> } | { readonly args: readonly Sendable[] }
+  : | { readonly kwargs: InputOf<Schema> }
+    | (Schema extends ObjectSchema
+        ? FieldsByPosition<InputOf<Schema>>
+        : { readonly args: readonly [InputOf<Schema>] })
+
+/** The compiler does not know the order of an object's fields, so each argument may be any of them. */
+type FieldsByPosition<Input, Field = Input[keyof Input]> =
+  | { readonly args: readonly Field[]; readonly kwargs?: undefined }
+  | { readonly args: readonly [Field, ...Field[]]; readonly kwargs: Partial<Input> }
 
 /** What `applyAsync` takes. The arguments are required unless `delay()` needs none. */
 export type ApplyArguments<Schema extends TaskSchema> =

@@ -39,6 +39,16 @@ await mail.applyAsync()
 await mail.applyAsync({ kwargs: { to: 1 } })
 await mail.applyAsync({ kwargs: { to: 'a' }, countdown: 5 })
 await mail.applyAsync({ args: ['a'] })
+await mail.applyAsync({ args: make<string[]>() })
+// @ts-expect-error An object takes its fields by position, and not itself.
+await mail.applyAsync({ args: [{ to: 'a' }] })
+// @ts-expect-error No field is a number.
+await mail.applyAsync({ args: [1] })
+const mixed = app.task('mixed', v.object({ id: v.number(), to: v.string() }), () => 1)
+await mixed.applyAsync({ args: [1], kwargs: { to: 'a' } })
+// @ts-expect-error A field is missing.
+await mixed.applyAsync({ args: [], kwargs: { to: 'a' } })
+await app.task('old-mixed', z3.object({ id: z3.number() }), () => 1).applyAsync({ args: [1] })
 await app.task('optional', z.object({ to: z.string().optional() }), () => 1).applyAsync({ countdown: 5 })
 await app.task('none', z.tuple([]), () => 1).applyAsync({ countdown: 5 })
 
@@ -57,3 +67,6 @@ const either = app.task('either', z.union([z.object({ a: z.number() }), z.string
 await either.delay('a')
 // @ts-expect-error It is neither.
 await either.delay(1)
+await either.applyAsync({ args: [{ a: 1 }] })
+// @ts-expect-error It is neither.
+await either.applyAsync({ args: [{ a: 'a' }] })
