@@ -37,6 +37,8 @@ export class LookAhead {
   #hasReachedLast = false
   #isBlocked = false
   #isOver = false
+  #hasReadPlaceholder = false
+  #hasReturned = false
   #wake = (): void => {}
 
   constructor(order: LookAheadOrder) {
@@ -46,7 +48,11 @@ export class LookAhead {
 
   /** Never rejects. */
   async run(handler: (context: DurableContext) => unknown, context: TaskContext): Promise<StepGap> {
-    void new Promise((resolve) => resolve(handler(this.#createContext(context)))).then(this.#end, this.#end)
+    const onReturn = (): void => {
+      this.#hasReturned = !this.#isOver && !this.#hasReadPlaceholder
+      this.#end()
+    }
+    void new Promise((resolve) => resolve(handler(this.#createContext(context)))).then(onReturn, this.#end)
     for (let asked = 0; asked < 2 * journalLimits.steps; asked++) {
       await setImmediate()
       if (this.#isOver || this.#missing.size === 0) break
@@ -57,7 +63,7 @@ export class LookAhead {
     const [missing, added] = [[...this.#missing], this.#added]
     return this.#hasReachedLast
       ? { skipped: missing, unseen: [], added }
-      : { skipped: [], unseen: missing, added }
+      : { skipped: [], unseen: missing, added, hasReturned: this.#hasReturned }
   }
 
   readonly #end = (): void => {
@@ -123,7 +129,11 @@ export class LookAhead {
       throw new TypeError('the step has not run yet')
     }
     const placeholder: object = new Proxy(() => {}, {
-      get: (_, key) => (key === 'then' ? undefined : typeof key === 'symbol' ? refuse() : placeholder),
+      get: (_, key) => {
+        if (key === 'then') return undefined
+        this.#hasReadPlaceholder = true
+        return typeof key === 'symbol' ? refuse() : placeholder
+      },
       has: refuse,
       ownKeys: refuse,
       apply: refuse,

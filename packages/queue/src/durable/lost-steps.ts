@@ -9,7 +9,7 @@ import type { JournalState } from './journal-records.ts'
 import { StepError, type StepGap } from './step-protocol.ts'
 
 export function findLostStep(
-  { skipped, unseen, added }: StepGap,
+  { skipped, unseen, added, hasReturned = false }: StepGap,
   state: JournalState,
   { args, kwargs }: TaskCall,
   { version, source, names }: KnownCode,
@@ -21,11 +21,17 @@ export function findLostStep(
   // Code that spells out a new step's name would spell out the old one too. Any other string is then a coincidence.
   const spellsOut = added.some((name) => names.hasStep(name))
   const isWritten = (text: string): boolean => data.has(text) || names.hasString(text)
+  // The same holds for a helper function. Another helper may run the old step, unless the handler has returned without it.
+  const isPassedOn = (name: string): boolean => {
+    const helpers = added.flatMap((other) => names.listCallees(other))
+    if (helpers.length === 0) return names.hasString(name)
+    return names.listCallees(name).some((callee) => !hasReturned || helpers.includes(callee))
+  }
   const isInCode = (name: string): boolean => {
     if (names.hasStep(name) || names.listPatterns(name).length > 0) return true
     const parts = name.split(/[:/]/)
     if (parts.length > 1 && parts.every((part) => /^\d*$/.test(part) || isWritten(part))) return true
-    return spellsOut ? data.has(name) : isWritten(name)
+    return data.has(name) || (!spellsOut && isPassedOn(name))
   }
   const isGone = (name: string): boolean => state.recordedBy.get(name)?.source !== source && !isInCode(name)
   const isRolledBack = (name: string): boolean => (state.recordedBy.get(name)?.version ?? 0) > version

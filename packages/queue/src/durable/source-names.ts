@@ -6,6 +6,9 @@ const stepCalls = /\b(?:step|sleep|waitFor|call)\(\s*(['"`])(.{1,255}?)\1\s*[,)]
 /** These find the fixed ends of computed names, such as `mail:${id}` or `id + ':mail'`. */
 const prefixes = [/`([^`$\n]{1,100})\$\{/g, /['"]([^'"\n]{1,100})['"]\s*\+/g]
 const suffixes = [/\}([^`$\n]{1,100})`/g, /\+\s*['"]([^'"\n]{1,100})['"]/g]
+/** Matches the text before the first string among a call's arguments, such as `runStep(ctx, `. */
+const callStart = /([\w$]+)\((?:[^()[\]{}'"`]*,)?\s*$/
+const longestCallStart = 200
 const letter = /\p{L}/u
 const twoLetters = /^\p{L}{2}/u
 
@@ -24,6 +27,18 @@ export class SourceNames {
   /** Tells whether the name stands in a call such as `ctx.step('charge', …)`. */
   hasStep(name: string): boolean {
     return this.#findAll(stepCalls).has(name)
+  }
+
+  /** Lists the functions that get the name as their first string, as in `runStep(ctx, 'charge', …)`. */
+  listCallees(name: string): readonly string[] {
+    const callees: string[] = []
+    for (const { text } of this.#files)
+      for (const literal of quotes.map((quote) => quote + name + quote))
+        for (let at = text.indexOf(literal); at >= 0; at = text.indexOf(literal, at + 1)) {
+          const [, callee] = callStart.exec(text.slice(Math.max(0, at - longestCallStart), at)) ?? []
+          if (callee !== undefined) callees.push(callee)
+        }
+    return callees
   }
 
   /** Lists the fixed beginnings and ends from which the code may compute this name. */

@@ -44,6 +44,8 @@ export interface StepGap {
   readonly unseen: readonly string[]
   /** It wants to run these steps or children, which are not recorded, before it has caught up with its journal. */
   readonly added: readonly string[]
+  /** It has returned in a look-ahead, without reading from the value of a new step. */
+  readonly hasReturned?: boolean
 }
 
 export type EndedStep = KnownStep & { readonly outcome: StepOutcome }

@@ -62,6 +62,7 @@ const pay = "await ctx.step('pay', effect('paid'));"
 const io = 'await new Promise(setImmediate).then(() => new Promise(setImmediate));'
 const loop = (prefix: string) =>
   `for (const id of world.items) await ctx.step(\`${prefix}:\${id}\`, effect('mailed'));`
+const helper = 'const run = (ctx, name, work) => ctx.step(name, work);'
 
 describe('a call whose recorded step is gone stops before any work, and goes on once that is declared', () => {
   it.each([
@@ -76,6 +77,12 @@ describe('a call whose recorded step is gone stops before any work, and goes on 
       'renamed, with its value in use',
       charge,
       `const { id } = ${pay} world.text = 'charge' + id;`,
+      { charge: 'pay' },
+    ],
+    [
+      'renamed in the call of a helper function, with its value in use and its name left as a label',
+      `${helper} await run(ctx, 'charge', effect('paid'));`,
+      `${helper} const { id } = await run(ctx, 'pay', effect('paid'), 'charge'); world.text = String(id);`,
       { charge: 'pay' },
     ],
     ['renamed, after I/O outside steps', io + charge, io + pay, { charge: 'pay' }],
@@ -114,6 +121,26 @@ describe('a call goes on', () => {
       8,
     ],
     ['if that step could end it', charge, `if (await ctx.step('check', () => false)) return; ${charge}`, 8],
+    [
+      'if a step that could end it is named through a helper function',
+      `${helper} await run(ctx, 'charge', effect('paid'));`,
+      `${helper} if (await run(ctx, 'check', () => false)) return; await run(ctx, 'charge', effect('paid'));`,
+      8,
+    ],
+    [
+      'if it reads a new step that is named through another helper function',
+      `${helper} await run(ctx, 'charge', effect('paid'));`,
+      `${helper} const ask = run; if ((await ask(ctx, 'check', () => ({}))).isDone) return;
+       await run(ctx, 'charge', effect('paid'));`,
+      8,
+    ],
+    [
+      'if the names of its steps are in a list',
+      `for (const name of ['charge']) await ctx.step(name, effect('paid'));`,
+      `const [check, name] = Object.freeze(['check', 'charge']);
+       if (await ctx.step(check, () => false)) return; await ctx.step(name, effect('paid'));`,
+      8,
+    ],
     ['if a condition skips its step', charge, `if (world.isDown) ${charge}`, 700],
   ])('%s', async (_when, before, after, seconds, options) => {
     const { ran, deploy, pass, call } = await fleet()
@@ -147,6 +174,20 @@ describe('a call goes on', () => {
     expect([await result.status(), ran]).toEqual(['SUCCESS', ['paid', 'shipped']])
   })
 })
+
+it.each(["run(ctx, 'pay', effect('paid'), 'charge')", "run(ctx, 'pay', effect('paid')); String('charge')"])(
+  'stops if its last step is renamed in the call of a helper function, and the old name is left as a label: %s',
+  async (renamed) => {
+    const { ran, deploy, pass, call, retry } = await fleet()
+    await deploy(`${helper} await run(ctx, 'charge', effect('paid')); throw new Error('bug')`)
+    await call()
+    await deploy(`${helper} await ${renamed}`)
+    const result = await retry()
+    await pass(700)
+    expect([await result.status(), ran]).toEqual(['FAILURE', ['paid']])
+    await expect(result.get()).rejects.toThrow('formerSteps')
+  },
+)
 
 it('stops after the rollback of a rename that was not declared', async () => {
   const { ran, deploy, pass, call } = await fleet()
