@@ -63,7 +63,7 @@ export const callTable = (calls: readonly TaskCallSummaryView[], io: Io): string
     io,
   )
 
-const waitWords: Readonly<Record<string, string>> = { waitFor: 'event', call: 'child' }
+const waitWords: Readonly<Record<string, string>> = { waitFor: 'event', call: 'child', code: 'newer code' }
 
 const outcomeText = ({
   retried_as: retriedAs,

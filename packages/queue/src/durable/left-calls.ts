@@ -17,6 +17,12 @@ const headStartMs = { before: 100, after: 500 }
 export const hasWaited = (call: TaskCall): boolean =>
   call.headers[waitedHeader] !== undefined && call.headers[waitedHeader] === journalKeyOf(call)
 
+/** Gives null unless the parked message with these headers was left. */
+export function findLeftSince(headers: Readonly<Record<string, unknown>> = {}): Date | null {
+  const text = headers[leftHeader]
+  return typeof text === 'string' ? new Date(Number(text.split('/')[0])) : null
+}
+
 interface LeftWait {
   readonly header: string
   readonly waitedMs: number

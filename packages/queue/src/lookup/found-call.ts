@@ -1,8 +1,8 @@
 /** Something that a call waits for. */
 export interface CallWait {
-  /** A `step` waits for its next try. */
-  readonly kind: 'limit' | 'sleep' | 'event' | 'child' | 'step'
-  /** The name of the step or the event, masked. It is null for a limit. */
+  /** A `step` waits for its next try. With `code`, a durable call waits for a worker whose code fits its journal. */
+  readonly kind: 'limit' | 'sleep' | 'event' | 'child' | 'step' | 'code'
+  /** The name of the step or the event, masked. It is null for a limit and for code. */
   readonly name: string | null
   /** It is null for a limit. */
   readonly since: Date | null

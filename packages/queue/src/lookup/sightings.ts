@@ -11,6 +11,7 @@ import type {
 } from '@celeriac/core'
 import { describeSteps } from '../durable/describe-call.ts'
 import { JournalState } from '../durable/journal-records.ts'
+import { findLeftSince } from '../durable/left-calls.ts'
 import { readInput } from '../failures/failure-input.ts'
 import { readRecord } from '../failures/stored-failure.ts'
 import { encodeInput, findTags } from '../history/call-input.ts'
@@ -105,7 +106,14 @@ export function ofWait(
   { entries, now }: JournalContents,
   reader: Reader,
 ): Sighting {
-  const seen = ofStoredMessage((JSON.parse(wait.message) as LineEntry).message, wait.queue, reader)
+  const message = decodeMessage((JSON.parse(wait.message) as LineEntry).message)
+  const seen = ofMessage({ ...message, queue: wait.queue, isHeld: false }, reader)
+  // The journal of a left call still shows its last wait, which may be over.
+  const since = findLeftSince(message.headers)
+  if (since !== null && wait.dueAt > now) {
+    const code: CallWait = { kind: 'code', name: null, since, until: null, childIds: [] }
+    return { ...seen, state: 'waiting', dueAt: null, waitsFor: [code] }
+  }
   const waitsFor = describeSteps(new JournalState(entries))
     .filter(({ state }) => state === 'waiting')
     .map(({ kind, name, at, dueAt, childIds }) => {

@@ -65,6 +65,21 @@ describe.each([false, true])('with differing handlers: %s', (differs) => {
     expect([await result.status(), ran]).toEqual(['SUCCESS', ['hold@2', 'release@2']])
   })
 
+  it('shows that a call waits for other code, and not for its step', async () => {
+    const { deploy, call, pass } = await fleet({ differs })
+    await (await deploy(1, sleeps)).stop()
+    const first = await deploy(2, (ctx) => held(ctx).then(() => ctx.waitFor('never')))
+    const { id } = await call()
+    await first.stop()
+    const { app } = await deploy(1, sleeps)
+    await pass(8_750)
+    const waitsFor = [{ kind: 'code', name: null, since: expect.any(Date) }]
+    expect(await app.findCall(id)).toMatchObject({ state: 'waiting', dueAt: null, waitsFor })
+    await deploy(2, (ctx) => held(ctx).then(() => ctx.waitFor('never')))
+    await pass(5_000)
+    expect(await app.findCall(id)).toMatchObject({ state: 'waiting', waitsFor: [{ kind: 'event' }] })
+  })
+
   it('leaves a call whose new step had only begun when its worker died', async () => {
     const { deploy, call, pass, ran, app } = await fleet({ differs })
     await (await deploy(1, sleeps)).stop()

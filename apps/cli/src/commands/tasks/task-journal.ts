@@ -64,6 +64,11 @@ export const showFromJournal = (id: string, flags: RemoteFlags, { io }: Cli): Pr
       ...(failure === null && (durable !== null || retryId === undefined)
         ? describeFound(call).map(legible)
         : []),
+      ...(found?.waitsFor.some(({ kind }) => kind === 'code') === true
+        ? [
+            'waits for: a worker whose code fits its steps; deploy one, or it goes on or fails after waitForNewerWorker',
+          ]
+        : []),
       ...(retryId === undefined ? [] : [`retried as ${retryId}`]),
       ...(steps.length === 0 ? [] : ['', stepTable(steps, io)]),
     ])
