@@ -51,7 +51,7 @@ export const purgeCommand: AddCommands = (program, { io }) => {
       printResult(io, flags, { queues: purged }, () => renderTable(columns, purged, io))
       if (flags.json !== true && !hasWorkers)
         io.err(
-          "no worker answered, so calls that wait in the application's limit store may remain; call app.purge() to delete those",
+          "no worker answered; if the application's limit store is not this broker, its limited and durable calls remain, and app.purge() deletes them",
         )
     })
 }
