@@ -995,10 +995,10 @@ pages:
           [
             A version is a hash,
             formerSteps names it,
-            a new step or child,
+            a new durable step or child,
             its name is no longer,
             its name is still,
-            Before a new step runs,
+            Before a new durable step runs,
           ]
         tests:
           - packages/queue/test/durable/renamed-steps.test.ts
