@@ -219,7 +219,7 @@ test('purge drops what waits', async () => {
   expect(holds('purge', out)).toEqual({ queues: [{ queue: celeryQueue, messages: 3 }] })
   const again = await run(['purge', celeryQueue, '-f'])
   expect(again.out).toMatch(/ 0$/)
-  expect(again.err).toContain('delayed and rate-limited calls remain')
+  expect(again.err).toContain('its limited and durable calls remain')
   expect(again.err).toContain('no worker answered')
 })
 

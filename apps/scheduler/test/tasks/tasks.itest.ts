@@ -315,6 +315,8 @@ describe('a batch prediction', () => {
       { name: 'xx', type: 'number', nullable: false },
       { name: 'elsewhere', type: 'string', nullable: true },
     ])
+    // It has other inputs than the serving version, so it is held until then.
+    await post('/api/v1/models/batch/promote?now=true', { version: 3 })
     const { status, body } = await post('/api/v1/models/batch/batch-predict', { dataset: 7, keep: ['yy'] })
     expect([status, body.code]).toEqual([422, 'VALIDATION_TRAINING_INVALID'])
     expect(body.problems.map(({ path, suggestion }: Record<string, unknown>) => [path, suggestion])).toEqual([

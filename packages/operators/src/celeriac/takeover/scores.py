@@ -112,7 +112,7 @@ class Skill(NamedTuple):
         return cls(1 - share, _standard_error(errors - share * guessed) / guessed.mean())
 
     def is_below(self, earned: Skill) -> bool:
-        return earned.value - self.value > CLEAR_FALL * np.hypot(earned.error, self.error)
+        return bool(earned.value - self.value > CLEAR_FALL * np.hypot(earned.error, self.error))
 
     def has_collapsed(self, earned: Skill | None) -> bool:
         if earned is None:
