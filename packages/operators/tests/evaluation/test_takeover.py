@@ -59,6 +59,7 @@ def object_to(workspace, first, second, **options):
         (change(WEEK, "y", SHUFFLED, 600), "v1 collapses on the 100 new rows"),
         (change(WEEK, "y", 0.0), "no_better_than_baseline"),
         (change(WEEK, "y", -20.0, 670), '"y" has the value -20 in 30 rows'),
+        (change(WEEK, "km", WEEK.km / 4 + 3.2e5, 600), "all its values are far above the earlier ones"),
         (WEEK[:300], "cut short: it lacks 50% of the rows of v1"),
         (WEEK.drop(columns="year"), "it is clearly worse than v1"),
     ],

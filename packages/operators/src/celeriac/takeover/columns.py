@@ -31,7 +31,7 @@ def find_change(new: pd.Series[Any], old: pd.Series[Any], *, is_degraded: bool, 
         return None
     if all(each.dtype.kind in "iuf" for each in (new, old)):
         new, old = new.dropna().astype(float), old.dropna().astype(float)
-        return _find_filler(new, old) or _find_other_scale(new.abs(), old.abs(), is_degraded)
+        return _find_filler(new, old) or _find_other_scale(new.abs(), old.abs(), is_degraded) or _find_jump(new, old)
     return None
 
 
@@ -67,6 +67,17 @@ def _find_filler(new: pd.Series[Any], old: pd.Series[Any]) -> str | None:
     if len(others) < FEWEST_ROWS / 2 or np.abs(others - value).min() <= FILLER_GAP * np.median(np.diff(others)):
         return None
     return f"has the value {value:g} in {counts.iloc[0]} rows, apart from all others"
+
+
+def _find_jump(new: pd.Series[Any], old: pd.Series[Any]) -> str | None:
+    """Finds a unit with another zero, such as Fahrenheit. A season moves on from the earlier values without a gap."""
+    if min(new.nunique(), old.nunique()) < FEWEST_ROWS or old.is_monotonic_increasing:
+        return None
+    margin = (old.max() - old.min()) / 2
+    if new.min() > old.max() + margin or new.max() < old.min() - margin:
+        side = "above" if new.min() > old.max() else "below"
+        return f"has changed its scale: all its values are far {side} the earlier ones"
+    return None
 
 
 def _find_other_scale(new: pd.Series[Any], old: pd.Series[Any], is_degraded: bool) -> str | None:
