@@ -1,6 +1,7 @@
 // Lays out the tasks-only package. It is named `celeriac` too, so imports stay the same when a project moves to the full one.
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { findQueueEntries } from './bundle-cli.mjs'
 import { bundleCommonJs, bundleModules, libraryEntries } from './bundle-library.mjs'
 import { copyDeclarations } from './copy-declarations.mjs'
@@ -24,10 +25,13 @@ export async function writeTasksPackage(directory, full) {
   writeFileSync(join(directory, 'THIRD-PARTY-LICENSES'), joinLicenses(inlined))
   for (const file of ['LICENSE', ...Object.keys(subpaths).map((subpath) => full.exports[subpath].require)])
     cpSync(join(root, file), join(directory, file))
-  cpSync(join(root, 'packages/store/migrations'), join(directory, 'migrations'), {
-    recursive: true,
-    filter: (path) => basename(path) !== 'meta',
-  })
+  const { packedMigrations, readMigrations } =
+    await import('../packages/store/dist/migration/migration-files.js')
+  mkdirSync(join(directory, 'migrations'))
+  writeFileSync(
+    join(directory, 'migrations', packedMigrations),
+    gzipSync(JSON.stringify(await readMigrations())),
+  )
   writeFileSync(join(directory, 'celeriac.js'), "#!/usr/bin/env node\nimport './dist/cli.js'\n")
   const manifest = describePackage(full, new Set(imported))
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)

@@ -153,7 +153,7 @@ test('an imported application lists its waiting calls, its failures by tag, and 
     return [...io.outLines, ...io.errLines].join('\n')
   }
   expect(await run('task', 'list', '--tag', 'a')).toMatch(/failed .*a, x\\u001b/)
-  expect(await run('task', 'list', '--tag', 'b')).toBe('no failures match')
+  expect(await run('task', 'list', '--tag', 'b')).toMatch(/^no failures match\nreading redis:/)
   expect(await run('task', 'list', '--state', 'waiting', '--tag', 'b')).toMatch(
     /flow +waiting .*waits for event/,
   )

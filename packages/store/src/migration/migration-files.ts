@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 
 /** A migration as it lies in the folder `migrations`. */
 export interface Migration {
@@ -13,10 +14,15 @@ export interface Migration {
 // The same relative place from src/ (tests) and from dist/ (production). A bundler would take `new URL(…)` for an import.
 const folder = (): string => join(import.meta.dirname, '../../migrations')
 
+/** The tasks-only package has this one file instead, which takes a seventh of the room. */
+export const packedMigrations = 'migrations.json.gz'
+
 /** All migrations that this version of the code knows, in order. */
 export async function readMigrations(): Promise<readonly Migration[]> {
-  const files = (await readdir(folder())).filter((file) => file.endsWith('.sql')).toSorted()
-  return Promise.all(files.map(readMigration))
+  const files = (await readdir(folder())).toSorted()
+  if (files.includes(packedMigrations))
+    return JSON.parse(gunzipSync(await readFile(join(folder(), packedMigrations))).toString()) as Migration[]
+  return Promise.all(files.filter((file) => file.endsWith('.sql')).map(readMigration))
 }
 
 async function readMigration(file: string): Promise<Migration> {
