@@ -43,7 +43,7 @@ beforeAll(async () => {
   minio = await OwnMinio.start()
   platform = await Platform.create('distributed')
   // The init container has to create the tables.
-  await platform.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
+  await platform.withDatabase((client) => client.query('drop schema celeriac cascade'))
   secrets = {
     celeriac: {
       'amqp-url': platform.amqpUrl,

@@ -33,7 +33,9 @@ async function runLogged([flow, plan], ctx) {
       log('answered', { name, author })
       return value
     } catch (error) {
-      log('answered', { name, author: error.message.split(' by ').at(-1) })
+      // A worker that looks ahead for renamed steps runs none, and its errors have no author.
+      const [, author] = error.message.split(' by ')
+      if (author !== undefined) log('answered', { name, author })
       throw error
     }
   }

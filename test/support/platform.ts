@@ -244,7 +244,8 @@ export class Platform {
         queue(this.topology),
       )
       for (const { name } of [...this.topology.queues, ...queues, ...history]) await channel.deleteQueue(name)
-      await channel.deleteQueue(`${this.topology.prefix}celeriac.copies.celery`)
+      for (const name of ['copies.celery', 'revocations'])
+        await channel.deleteQueue(`${this.topology.prefix}celeriac.${name}`)
       await channel.deleteExchange(`${this.topology.prefix}celeriac.steps`)
       for (const { name } of [...this.topology.exchanges, ...exchanges]) await channel.deleteExchange(name)
       for (let partition = partitionCount; partition < served; partition++)

@@ -235,17 +235,17 @@ BEGIN
 	END IF;
 	RETURN to_jsonb(ARRAY(
 		SELECT o FROM jsonb_array_elements(v_found || to_jsonb(ARRAY(
-			SELECT DISTINCT jsonb_build_object('code', d -> 'code', 'message', CASE d ->> 'code'
+			SELECT DISTINCT jsonb_build_object('message', CASE d ->> 'code'
 				WHEN 'no_better_than_baseline' THEN 'it is no better than the baseline'
 				ELSE format('its score rests on a leak (%s)', d ->> 'code')
-			END)
+			END, 'code', d -> 'code')
 			FROM jsonb_array_elements(list_grave_doubts(v_new)) d
 			-- Whoever promoted a version despite a leak has said that those columns are known at prediction time.
 			WHERE NOT (d ? 'columns' AND EXISTS (
 				SELECT 1 FROM model_versions v
 				WHERE v.name = p_new.name AND v.version <= v_old.version AND v.deployment ? 'was_held' AND NOT v.deployment ? 'held'
-					AND v.deployment -> 'doubts' @> jsonb_build_array(jsonb_build_object('code', d -> 'code', 'columns', d -> 'columns'))
-					AND v_old.deployment -> 'doubts' @> jsonb_build_array(jsonb_build_object('code', d -> 'code', 'columns', d -> 'columns'))
+					AND v.deployment -> 'doubts' @> jsonb_build_array(jsonb_build_object('columns', d -> 'columns', 'code', d -> 'code'))
+					AND v_old.deployment -> 'doubts' @> jsonb_build_array(jsonb_build_object('columns', d -> 'columns', 'code', d -> 'code'))
 			))
 		))) o
 		WHERE NOT coalesce(v_new -> 'silence', '[]') ? (o ->> 'code')

@@ -69,7 +69,9 @@ export async function useTestRabbit(): Promise<TestRabbit> {
         ]
           .map(({ name }) => name)
           // Workers with limited tasks declare it.
-          .concat(`${topology.prefix}celeriac.copies.celery`),
+          .concat(`${topology.prefix}celeriac.copies.celery`)
+          // The first revocation declares it.
+          .concat(`${topology.prefix}celeriac.revocations`),
         exchanges: [...topology.exchanges, ...exchanges]
           .map(({ name }) => name)
           // Workers with durable tasks declare it.

@@ -8,6 +8,8 @@ export const app = new Celeriac({
   backend: env['CELERIAC_RESULT_BACKEND'] ?? '',
   prefix: env['CELERIAC_QUEUE_PREFIX'] ?? '',
   history: { sample: 'all' },
+  // The test sends invalid calls, and wants their failures now.
+  waitForNewerWorker: 0,
 })
 
 const anything = z.tuple([]).rest(z.unknown())

@@ -250,7 +250,7 @@ test('migrate, backup, restore, scheduler and worker too', async () => {
   const copy = join(distributed.scratchDir, 'copy')
   await mkdir(join(distributed.dataDir, 'artifacts'))
   holds('backup', (await runCommand(['backup', copy, '--json'], distributed.env)).stdout)
-  await distributed.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
+  await distributed.withDatabase((client) => client.query('drop schema celeriac cascade'))
   holds('restore', (await runCommand(['restore', copy, '--json'], distributed.env)).stdout)
   holds('pause-schedules', (await runCommand(['pause-schedules', '--json'], distributed.env)).stdout)
   holds('revoke-tokens', (await runCommand(['revoke-tokens', '--yes', '--json'], distributed.env)).stdout)

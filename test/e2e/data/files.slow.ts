@@ -79,7 +79,7 @@ test('a written data set is like an upload, and outlives its run and a restore',
   await administer('backup')
   for (const each of [...platform.workers, platform.schedulers[0].process]) await each.stop()
   await rm(platform.dataDir, { recursive: true })
-  await platform.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
+  await platform.withDatabase((client) => client.query('drop schema celeriac cascade'))
   await administer('restore')
   await platform.start({ concurrency: 1 })
 

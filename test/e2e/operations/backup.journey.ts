@@ -177,9 +177,7 @@ test.each<Mode>(['distributed', 'embedded'])(
 
     await rm(platform.dataDir, { recursive: true })
     if (mode === 'distributed')
-      await platform.withDatabase((client) =>
-        client.query('drop schema public cascade; create schema public'),
-      )
+      await platform.withDatabase((client) => client.query('drop schema celeriac cascade'))
     expect(await succeed('restore')).toContain('calls that were waiting: 1;')
     await platform.start({ concurrency: 1 })
 

@@ -42,7 +42,7 @@ test(
     await Promise.all([scheduler.stop(), app.stop()])
 
     await rm(platform.dataDir, { recursive: true })
-    await platform.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
+    await platform.withDatabase((client) => client.query('drop schema celeriac cascade'))
     const connection = await amqp.connect(broker)
     const channel = await connection.createChannel()
     for (const { name } of [...topology.queues, historyQueue(topology), historyMarkerQueue(topology)])

@@ -65,7 +65,7 @@ test('a backup that is restored to another path works like the original', async 
   await administer('backup')
   for (const each of [...platform.workers, platform.schedulers[0].process]) await each.stop()
   await rm(platform.dataDir, { recursive: true })
-  await platform.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
+  await platform.withDatabase((client) => client.query('drop schema celeriac cascade'))
   const formerRoot = pathToFileURL(join(platform.dataDir, 'artifacts')).href
   const folder = join(platform.scratchDir, 'other place')
   platform.env.CELERIAC_ARTIFACT_URL = pathToFileURL(folder).href

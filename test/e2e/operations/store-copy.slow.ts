@@ -144,7 +144,7 @@ test('an installation moves from a disk to a bucket and back, and backups cross 
     ['bucket-backup', fileUrlOf(at('third')), bucket],
     ['disk-backup', `s3://${minio.bucket}/restored`, at('disk-backup/artifacts')],
   ] as const) {
-    await platform.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
+    await platform.withDatabase((client) => client.query('drop schema celeriac cascade'))
     use(root)
     await administer('restore', at(backup))
     const compared = await administer('store', 'copy', original, root, '--checksum')

@@ -44,15 +44,23 @@ async function restore(): Promise<void> {
   }
 }
 
-/** A DAG is listed if its source would now mean something else. One with `edition: 2027` means what it did. */
+const trainingDefaults =
+  /would (keep blank cells|leave the label alone|keep copies of a row together|prepare text and gaps)/
+
+/** A DAG is listed if its source would now mean something else. With `edition: 2027`, only the defaults of training have changed. */
 async function checkChangedSources(answers): Promise<void> {
   const { items } = await site.api.json('GET', '/api/v1/attention')
-  const listed = items.filter(({ kind }) => kind === 'changed_source').map(({ subject }) => subject)
+  const changed = items.filter(({ kind }) => kind === 'changed_source')
+  const listed = changed.map(({ subject }) => subject)
   console.log(`changed sources: ${listed.join(', ')}`)
   expect(listed).toContain('stored-braces')
   const hasEdition = (name: string) => JSON.stringify(answers[`dags/${name}`]).includes('"edition":2027')
   // Its unknown key is refused now, whatever the edition.
-  expect(listed.filter((name) => hasEdition(name) && name !== 'stored-unknown-keys-2027')).toEqual([])
+  const others = changed.filter(
+    ({ subject }) => hasEdition(subject) && subject !== 'stored-unknown-keys-2027',
+  )
+  for (const { subject, message } of others)
+    for (const change of message.split('; ')) expect(change, subject).toMatch(trainingDefaults)
 }
 
 async function open({ notes, answers, rabbit, redis }): Promise<void> {

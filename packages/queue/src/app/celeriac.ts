@@ -121,7 +121,7 @@ export class Celeriac {
       this.#middleware,
     )
     // oxlint-disable-next-line typescript/unbound-method -- It only marks a place in the stack.
-    if (declared.durable === true) declaration.declaringFiles = listCallingFiles(Celeriac.prototype.task)
+    if (declared.durable === true) declaration.declaringFiles = listCallingFiles(this.task)
     this.#limits.check(declaration)
     this.#tasks.add(declaration as unknown as TaskDeclaration)
     this.#limits.add(declaration)

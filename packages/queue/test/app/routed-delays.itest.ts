@@ -1,5 +1,6 @@
 import { buildTopology, createBroker } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
+import { useTestRabbit } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { notingApp, openServers } from '../revocation/deployments.ts'
 
@@ -12,6 +13,11 @@ async function setUp() {
   onTestFinished(() => broker.stop())
   const exchange = { name: `${prefix}events`, type: 'topic', isDurable: false }
   await broker.declare({ exchanges: [exchange] })
+  const rabbit = await useTestRabbit()
+  onTestFinished(async () => {
+    await rabbit.remove({ queues: [`${prefix}mail`, `${prefix}text`], exchanges: [exchange.name] })
+    await rabbit.close()
+  })
   return { servers: { ...servers, delayQueueType: 'classic' }, broker, prefix, exchange }
 }
 

@@ -11,14 +11,18 @@ import { drizzle } from 'drizzle-orm/node-postgres'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
+import { BrokerMarks } from '../../src/outbox/broker-marks.ts'
 
 let rabbit, database, pool: pg.Pool
+const marks = new Set<string>()
 beforeAll(async () => {
   ;[rabbit, database] = await Promise.all([useTestRabbit(), createTestDatabase()])
   pool = new pg.Pool({ connectionString: database.url })
 })
 afterAll(async () => {
   await pool.end()
+  const queues = [...marks].map((mark) => `${rabbit.topology.prefix}celeriac.outbox.${mark}`)
+  await rabbit.remove({ queues, exchanges: [] })
   await Promise.all([rabbit.close(), database.drop()])
 })
 
@@ -40,6 +44,7 @@ function setup(shared: Partial<CeleriacOptions> = {}) {
       ...options,
     })
     onTestFinished(() => app.stop())
+    marks.add(new BrokerMarks({ broker: rabbit.url, ...shared, ...options }).own)
     const echo = app.task('echo', z.tuple([z.unknown()]), ([value]) => (ran.push(value), value))
     return { app, echo }
   }

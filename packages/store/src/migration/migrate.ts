@@ -37,7 +37,8 @@ export async function migrateDatabase(database: Database): Promise<readonly stri
   const applied: string[] = []
   for (;;) {
     const names = await database.script(async (run) => {
-      await run('select pg_advisory_xact_lock($1::bigint)', [lockKey])
+      // A standby gives no transaction an id, so it is refused even if there is nothing to do.
+      await run('select pg_advisory_xact_lock($1::bigint), pg_current_xact_id()', [lockKey])
       const schema = await findInstallation(run)
       return schema === null ? install(run, migrations) : applyNext(run, migrations, schema)
     })

@@ -34,7 +34,10 @@ export class ExplainedDatabase implements Pick<Database, 'call' | 'query' | 'tra
   readonly #builder: Queryable
 
   private constructor(url: string) {
-    this.#client = new ExplainingClient({ connectionString: url }, this.statements)
+    this.#client = new ExplainingClient(
+      { connectionString: url, options: '-c search_path=celeriac,public' },
+      this.statements,
+    )
     this.#builder = drizzle(this.#client)
   }
 

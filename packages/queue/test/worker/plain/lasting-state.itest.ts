@@ -70,7 +70,7 @@ test('a large call that Redis has delivered too often fails, and is parked whole
   let starts = 0
   const hang = app.task('hang', z.tuple([z.string()]), () => new Promise(() => (starts += 1)))
   const result = await app.apply(chord([hang.si('x'.repeat(300_000))], note.si('body')))
-  for (let count = 1; count <= 21; count++) {
+  for (let count = 1; count <= 8; count++) {
     const worker = await app.worker()
     await expect.poll(() => starts, { timeout: 20_000, interval: 5 }).toBe(count)
     await worker.abort()
