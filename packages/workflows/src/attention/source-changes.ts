@@ -115,6 +115,8 @@ function compareOperators(stored: PlanOperator | undefined, today: PlanOperator)
   const params = listDifferingKeys(stored?.params ?? {}, today.params)
     // The rule for the positive label does not matter to an operator that names it.
     .filter((name) => name !== 'rare_positive' || today.params['pre_value'] == null)
+    // Every deployment holds a doubtful version, whatever its plan says.
+    .filter((name) => name !== 'on_doubt')
     .map((name) => `params.${name}`)
   // The learners of a split only tell it which columns to compare.
   const defaults = (today.defaults?.keepsCopies ? ['keepsCopies', 'prepares'] : ['learners', 'prepares'])
