@@ -1,4 +1,5 @@
 import { createRedisClient, connectRedis, parseRedisUrl } from '@celeriac/broker'
+import { crashesHeader } from '@celeriac/celery'
 import { chord } from '@celeriac/tasks'
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
@@ -69,12 +70,11 @@ test('a large call that Redis has delivered too often fails, and is parked whole
   const { app, note } = notingApp({ broker })
   let starts = 0
   const hang = app.task('hang', z.tuple([z.string()]), () => new Promise(() => (starts += 1)))
-  const result = await app.apply(chord([hang.si('x'.repeat(300_000))], note.si('body')))
-  for (let count = 1; count <= 8; count++) {
-    const worker = await app.worker()
-    await expect.poll(() => starts, { timeout: 20_000, interval: 5 }).toBe(count)
-    await worker.abort()
-  }
+  const member = hang.si('x'.repeat(300_000)).set({ headers: { [crashesHeader]: 7 } })
+  const result = await app.apply(chord([member], note.si('body')))
+  const worker = await app.worker()
+  await expect.poll(() => starts, { timeout: 20_000 }).toBe(1)
+  await worker.abort()
 
   await app.worker()
 
