@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { python } from '../stock-celery.ts'
@@ -16,15 +16,6 @@ test.each([
   const worker = (await useProbes('redis')).launch(args, { PROBES_FAULT: fault })
   expect(await worker.closed).not.toBe(0)
   expect(worker.output).toContain(message)
-})
-
-test('an untested version of Celery is refused', async () => {
-  const { folder, launch } = await useProbes('redis')
-  mkdirSync(join(folder, 'site'))
-  writeFileSync(join(folder, 'site', 'celery.py'), '__version__ = "5.5.3"')
-  const worker = launch([], { PYTHONPATH: join(folder, 'site') })
-  expect(await worker.closed).toBe(78)
-  expect(worker.output).toContain('Celery 5.5.3 is not tested with this worker; install 5.6 or 5.7')
 })
 
 test('a late call outlives the kill of a worker and of its Python parent, and a stop waits for it', async () => {

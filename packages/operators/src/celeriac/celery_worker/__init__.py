@@ -12,8 +12,6 @@ from ..runtime.system import die_with_parent
 
 Frame = dict[str, Any]
 
-SUPPORTED_VERSIONS = ("5.6", "5.7")
-
 
 class Refusal(Exception):
     """Its arguments are the problems, one sentence each."""
@@ -29,7 +27,9 @@ def main() -> None:
     # Applications read this to learn that they run in a worker.
     sys.argv[:] = ["celery", "-A", setup["app"], "worker"]
     try:
-        _check_celery()
+        from .versions import check_version
+
+        check_version()
         from .parent import Parent
 
         parent = Parent(link, setup)
@@ -48,12 +48,3 @@ def connect(setup: Frame, **hello: str) -> Connection:
     link.stream.settimeout(None)
     link.send("hello", token=setup["token"], pid=os.getpid(), **hello)
     return link
-
-
-def _check_celery() -> None:
-    try:
-        from celery import __version__ as version
-    except ImportError:
-        raise Refusal(f"{sys.executable} has no Celery; activate its environment, or use --python") from None
-    if ".".join(version.split(".")[:2]) not in SUPPORTED_VERSIONS:
-        raise Refusal(f"Celery {version} is not tested with this worker; install {' or '.join(SUPPORTED_VERSIONS)}")

@@ -44,7 +44,7 @@ def describe_worker(worker: Any, beat: Beat | None) -> Frame:
         "key_prefix": conf.result_backend_transport_options.get("global_keyprefix") if has_store else None,
         "control_exchange": conf.control_exchange,
         "event_exchange": conf.event_exchange,
-        "delay_queue_type": conf.broker_native_delayed_delivery_queue_type,
+        "delay_queue_type": conf.get("broker_native_delayed_delivery_queue_type", "quorum"),
         "default_queue": conf.task_default_queue,
         "queues": [_describe_queue(queue, is_amqp) for queue in queues],
         "consumed": list(consumed),
