@@ -22,7 +22,7 @@ const sharedFlags: ReadonlySet<string> = new Set([
 ])
 
 /** Flags of Celery and other tools, with the flags that may be meant. The first that a command has is suggested. */
-const flagSynonyms: ReadonlyMap<string, readonly string[]> = new Map([
+export const flagSynonyms: ReadonlyMap<string, readonly string[]> = new Map([
   ['-A', ['--import']],
   ['--app', ['--import']],
   ['--include', ['--import']],
@@ -92,7 +92,7 @@ export function suggestByMeaning(command: Command, message: string): string {
 
 function findFlag({ options, parent }: Command, word: string): string | undefined {
   const meant = flagSynonyms.get(word) ?? []
-  // Celery takes the application before the command: `celery -A tasks worker`.
-  if (parent === null && meant.includes('--import')) return 'celeriac worker -A'
+  // Only `worker` takes an application. The other commands reach its workers through the broker.
+  if (parent === null && meant.includes('--import')) return 'celeriac -A APP worker'
   return meant.find((flag) => options.some(({ long }) => long === flag))
 }

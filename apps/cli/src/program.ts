@@ -1,5 +1,6 @@
 import { ApiError } from '@celeriac/client'
 import { CommanderError, type Command } from 'commander'
+import { putWorkerFirst } from './celery-order.ts'
 import { checkPathOptions } from './check-paths.ts'
 import type { AddCommands, Cli } from './cli.ts'
 import { CliFault, toFault } from './cli-fault.ts'
@@ -20,11 +21,12 @@ export type BuildProgram = (cli: Cli, args: readonly string[]) => Promise<Comman
 
 /** Runs one command line (without node and script) and gives its exit code. Never throws. */
 export async function runCommandLine(
-  args: readonly string[],
+  given: readonly string[],
   context: { readonly io: Io; readonly interrupt: Interrupt },
   build: BuildProgram = buildProgram,
 ): Promise<number> {
   const { interrupt } = context
+  const args = putWorkerFirst(given)
   const io = legibleIo(context.io)
   let reason: ExitReason = 'ok'
   const cleanUps: (() => Promise<unknown>)[] = []

@@ -52,6 +52,29 @@ export async function startCeleryWorker(
   return { ...worker, stop: () => end('stop'), abort: () => end('abort') }
 }
 
+/** Loads the application as a start does, and rejects as a start would. It connects to no broker. */
+export async function checkCeleryApp(
+  config: ConfigWithOptionalBroker,
+  command: Omit<CeleryCommand, 'python'>,
+  logger: DistributedOptions['logger'],
+): Promise<{ readonly nodeName: string; readonly tasks: number; readonly queues: readonly string[] }> {
+  requireOperatorSystem('a worker for Python tasks', '')
+  const parent = await CeleryParent.start(
+    { ...command, python: chooseAppPython(config.python, command.env) },
+    logger,
+  )
+  try {
+    const { nodeName, plain } = await describeCeleryTasks(parent, config.queuePrefix, logger)
+    checkQueueConcurrency(config.queueConcurrency, plain.queues)
+    const own = plain.app.tasks.names().filter((name) => !name.startsWith('celery.'))
+    return { nodeName, tasks: own.length, queues: plain.queues }
+  } finally {
+    // A stop would send `worker_shutdown`, whose receivers may remove the liveness file of a running worker.
+    parent.kill()
+    await parent.stop()
+  }
+}
+
 async function startConsuming(
   parent: CeleryParent,
   config: ConfigWithOptionalBroker,

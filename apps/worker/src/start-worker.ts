@@ -1,6 +1,6 @@
 import { artifactRootUrl } from '@celeriac/artifacts'
 import { createBroker, buildTopology, measureBroker, type Topology } from '@celeriac/broker'
-import type { Broker } from '@celeriac/core'
+import { isAppError, type Broker } from '@celeriac/core'
 import type { LocalExecutor } from '@celeriac/executors'
 import {
   ClockWatch,
@@ -76,6 +76,8 @@ export interface WorkerParts {
   readonly plain?: PlainTasksOptions
   /** It is called when remote control tells the worker to end. @default the worker stops, the program goes on */
   readonly onShutdown?: () => void
+  /** Nobody has chosen the HTTP port, so a further worker of this machine takes the next free one. */
+  readonly triesNextPorts?: boolean
 }
 
 const httpLimits = { requestTimeoutMs: 10_000, graceMs: 0 }
@@ -217,7 +219,10 @@ function hasProcess(executor: LocalExecutor): boolean {
   return idle + busy > 0
 }
 
-export type DistributedOptions = Pick<WorkerParts, 'logger' | 'version' | 'onShutdown' | 'metrics' | 'clock'>
+export type DistributedOptions = Pick<
+  WorkerParts,
+  'logger' | 'version' | 'onShutdown' | 'metrics' | 'clock' | 'triesNextPorts'
+>
 
 /**
  * Opens a connection to the broker and starts a worker on it; both end together. A worker that is given `metrics` is
@@ -256,6 +261,18 @@ export async function startDistributedWorker(
   return startOnOwnBroker(config, { ...options, broker, topology, settings: { ...config, name } })
 }
 
+async function listen(
+  { host, port }: Pick<HttpServerOptions, 'host' | 'port'>,
+  { version, triesNextPorts = false }: Pick<WorkerParts, 'version' | 'triesNextPorts'>,
+): ReturnType<typeof startEarlyServer> {
+  for (let tried = port; ; tried++)
+    try {
+      return await startEarlyServer({ host, port: tried, ...httpLimits }, version)
+    } catch (error) {
+      if (!triesNextPorts || !isAppError(error) || error.details['reason'] !== 'EADDRINUSE') throw error
+    }
+}
+
 /** Starts the broker of the parts and then the worker. */
 export async function startOnOwnBroker(
   config: Pick<WorkerConfig, 'httpHost' | 'httpPort'>,
@@ -263,8 +280,7 @@ export async function startOnOwnBroker(
 ): Promise<RunningWorker> {
   const { broker } = parts
   const address = { host: config.httpHost, port: config.httpPort }
-  const early =
-    parts.metrics === undefined ? await startEarlyServer({ ...address, ...httpLimits }, parts.version) : null
+  const early = parts.metrics === undefined ? await listen(address, parts) : null
   try {
     await broker.start()
     const worker = await startWorker({

@@ -123,7 +123,7 @@ test.each([
   [['standalone', '--oidc-isuer'], '--oidc-issuer'],
   [['start'], 'standalone'],
   [['standalone', '--app=tasks'], '--import'],
-  [['-A', 'tasks', 'worker'], 'celeriac worker -A'],
+  [['-A', 'tasks', 'beat'], 'celeriac -A APP worker'],
 ])('%j suggests %s', async (args, suggestion) => {
   const { code, err } = await runCli(...args)
   expect(code).toBe(2)

@@ -111,9 +111,10 @@ function checkManifest(manifest: Manifest, prefix: string): void {
   ] as const)
     if (manifest[setting] !== expected)
       problems.push(`the setting ${setting} must be ${expected}, which follows from --queue-prefix`)
-  for (const { name, parameters, celeriac, options } of manifest.tasks) {
+  for (const { name, defaults, celeriac, options } of manifest.tasks) {
     for (const tag of celeriac.tags ?? [])
-      if (!parameters.includes(tag)) problems.push(`the tag ${tag} is not a parameter of the task ${name}`)
+      if (!Object.hasOwn(defaults, tag))
+        problems.push(`the tag ${tag} is not a parameter of the task ${name}`)
     try {
       tasksPerSecond(options.rateLimit)
     } catch (error) {

@@ -13,7 +13,14 @@ import { endSoon, readyNote, readyReport, runUntilStopped } from '../../services
 import { loadTsxIfNeeded } from '../../services/typescript-loader.ts'
 import { runWatched } from '../../services/watch-mode.ts'
 import { cliVersion } from '../../version.ts'
-import { addCeleryFlags, findCeleryApp, toCeleryOptions } from './celery-flags.ts'
+import { enterDaemonSettings, holdPidFile } from './celery-daemon.ts'
+import {
+  addCeleryFlags,
+  findCeleryApp,
+  toCeleryOptions,
+  toCeleryVariables,
+  withoutCeleryValues,
+} from './celery-flags.ts'
 
 /** Celery waits for running tasks without a limit, and a task that is acknowledged early cannot be handed back. */
 const warmShutdownS = 604_800
@@ -49,18 +56,35 @@ export const workerCommand: AddCommands = (program, cli) => {
     .option('--watch', 'restart when a file that the worker has loaded changes; for development')
     .action(async (flags: Flags) => {
       const app = findCeleryApp(flags)
-      // With -A, the pool is one of Celery's.
+      if (app !== null) enterDaemonSettings(flags)
       const loaded = await (app === null
         ? readWorkerSettings(flags)
-        : readSettings(withOptionalBroker, { ...flags, pool: undefined }))
-      const { config, warnings, printable } = loaded
+        : readSettings(withOptionalBroker, withoutCeleryValues(flags)))
+      const { config, warnings, printable, origins } = loaded
       if (flags['watch'] === true) return cli.end((await runWatched()) ? 'ok' : 'internal')
       await loadTsxIfNeeded(config.import)
       const logger = serviceLogger('worker', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
+      const celery =
+        app === null
+          ? null
+          : {
+              app,
+              env: { ...processEnv(), ...toCeleryVariables(flags) },
+              options: toCeleryOptions(flags, config, origins),
+              keepsOutputClean: flags['json'] === true,
+            }
+      if (celery !== null && flags['dryRun'] === true) {
+        const { checkCeleryApp } = await import('@celeriac/worker/celery')
+        const { nodeName: name, tasks, queues } = await checkCeleryApp(config, celery, logger)
+        if (flags['json'] === true) return printJsonLine(io, readyReport('worker', null, { name }))
+        return io.out(`worker ${name} can run ${tasks} tasks from ${queues.join(', ')}; nothing was consumed`)
+      }
+      holdPidFile(flags)
       // With -A, the application's settings replace most of these.
       logger.info(app === null ? { config: printable } : { app }, 'worker is starting')
-      closeNewFiles(config)
+      // A Python application's files, such as uploads that a web server reads, keep the modes that they had with Celery.
+      if (app === null) closeNewFiles(config)
       const { startDistributedWorker } = await import('@celeriac/worker/start')
       // V8 would otherwise take asynchronous tasks for long-lived, and keep finished ones until a full collection.
       // A changed flag makes it reject a bundle's cached code, but a worker that imports tasks uses no bundle.
@@ -70,13 +94,15 @@ export const workerCommand: AddCommands = (program, cli) => {
       const service: Service = {
         name: 'worker',
         start: async () => {
-          const options = { logger, version: cliVersion, onShutdown: () => shutdown.abort() }
-          if (app === null) return void (worker = await startDistributedWorker(config, options))
+          const options = {
+            logger,
+            version: cliVersion,
+            onShutdown: () => shutdown.abort(),
+            triesNextPorts: origins.httpPort === 'default',
+          }
+          if (celery === null) return void (worker = await startDistributedWorker(config, options))
           const { startCeleryWorker } = await import('@celeriac/worker/celery')
-          const { origins } = loaded
           const drainTimeoutS = origins.drainTimeoutS === 'default' ? warmShutdownS : config.drainTimeoutS
-          const given = { app, env: processEnv(), options: toCeleryOptions(flags, config, origins) }
-          const celery = { ...given, keepsOutputClean: flags['json'] === true }
           const onLoss = (): void => cli.end('runFailed')
           worker = await startCeleryWorker({ ...config, drainTimeoutS }, celery, { ...options, onLoss })
         },

@@ -72,6 +72,8 @@ def load_worker(setup: Frame) -> Any:
     options = setup["options"]
     if options.get("pool_cls", "prefork") not in ("prefork", "processes"):
         raise Refusal(f"the pool {options['pool_cls']} is not supported; leave out --pool")
+    if options.pop("disable_prefetch", False):
+        app.conf.worker_disable_prefetch = True
     hostname = host_format(default_nodename(options.pop("hostname", None)))
     try:
         worker = Worker(hostname=hostname, use_eventloop=False, quiet=True, **options)
