@@ -20,7 +20,7 @@ Runs the integration tests of a checkout of github.com/celery/celery against a w
   --worker celeriac|python|app
                               the worker under test: ours with the tasks in TypeScript, Celery's own for comparison, or
                               ours with Celery's Python tasks (default: celeriac)
-  --pool inline|thread|child  where our worker runs the tasks (default: inline)
+  --pool NAME                 inline (default), thread or child for tasks in TypeScript; prefork (default) or threads for Python's
   -k EXPRESSION               further selection, as pytest has it
   --no-build                  do not compile first
   --help
@@ -61,7 +61,7 @@ function runSuite() {
   const reportFile = join(run, 'tests.jsonl')
   const selection = join(run, 'selection.txt')
   const isWhole = values.subset.includes('rest')
-  const tests = isWhole ? files : values.subset.flatMap((name) => subsets[name])
+  const tests = isWhole ? files : values.subset.flatMap((name) => subsets[name]).filter(isInCheckout)
   writeFileSync(selection, tests.map((test) => `t/integration/${test}\n`).join(''))
   const options = [
     '-p',
@@ -114,16 +114,26 @@ function runSuite() {
   return verdict.faults.length > 0 || (status !== 0 && status !== 1) ? 1 : 0
 }
 
+/** An older Celery lacks some of the listed tests. */
+function isInCheckout(test) {
+  const [file, ...names] = test.split('::')
+  const source = readFileSync(join(checkout, 't', 'integration', file), 'utf8')
+  const isThere = source.includes(`def ${names.at(-1).split('[')[0]}(`)
+  if (!isThere) console.log(`not in this checkout: ${test}`)
+  return isThere
+}
+
 /** The node name is the one that the tests ask for; the plugin puts it in. */
 function workerCommand() {
+  const celery = ['-A', 'reference_app', 'worker', '-n', '{nodename}', '-c', '1', '-P', values.pool]
   if (values.worker === 'python') {
     const quiet = ['--without-gossip', '--without-mingle', '--without-heartbeat']
-    return [python, '-m', 'celery', '-A', 'reference_app', 'worker', '-n', '{nodename}', '-c', '1', ...quiet]
+    return [python, '-m', 'celery', ...celery, ...quiet]
   }
-  const celeriac = [process.execPath, join(root, 'apps', 'cli', 'bin', 'celeriac.mjs'), 'worker']
+  const celeriac = [process.execPath, join(root, 'apps', 'cli', 'bin', 'celeriac.mjs')]
   if (values.worker === 'app') {
     const place = ['--python', python, '--data-dir', join(run, 'data'), '--http-port', '0']
-    return [...celeriac, '-A', 'reference_app', '-n', '{nodename}', '-c', '1', ...place]
+    return [...celeriac, ...celery, ...place]
   }
   const tasks = [
     '--import',
@@ -136,7 +146,7 @@ function workerCommand() {
     values.pool,
   ]
   const place = ['--broker-url', brokerUrl, '--data-dir', join(run, 'data'), '--http-port', '0']
-  return [...celeriac, ...tasks, ...place, '--name', '{nodename}', '--log-level', 'debug']
+  return [...celeriac, 'worker', ...tasks, ...place, '--name', '{nodename}', '--log-level', 'debug']
 }
 
 function readArguments() {
@@ -153,7 +163,7 @@ function readArguments() {
         backend: { type: 'string', default: 'redis' },
         subset: { type: 'string', default: 'A,B,C,D,E' },
         worker: { type: 'string', default: 'celeriac' },
-        pool: { type: 'string', default: 'inline' },
+        pool: { type: 'string' },
         k: { type: 'string', short: 'k' },
         'no-build': { type: 'boolean' },
         help: { type: 'boolean' },
@@ -173,13 +183,15 @@ function readArguments() {
     fail(`${path} has no t/integration/tasks.py: it is no checkout of Celery`)
   if (!['rabbitmq', 'redis'].includes(given.broker)) fail('--broker takes rabbitmq or redis')
   if (!['redis', 'rpc'].includes(given.backend)) fail('--backend takes redis or rpc')
-  if (!['inline', 'thread', 'child'].includes(given.pool)) fail('--pool takes inline, thread or child')
+  const pools = given.worker === 'celeriac' ? ['inline', 'thread', 'child'] : ['prefork', 'threads']
+  const { pool = pools[0] } = given
+  if (!pools.includes(pool)) fail(`--pool takes one of ${pools.join(', ')} for this worker`)
   if (!['celeriac', 'python', 'app'].includes(given.worker)) fail('--worker takes celeriac, python or app')
   const known = [...Object.keys(subsets), 'rest']
   const subset = given.subset === 'all' ? known : given.subset.split(',')
   const unknown = subset.find((name) => !known.includes(name))
   if (unknown !== undefined) fail(`there is no subset ${unknown}; there are: ${known.join(', ')}, all`)
-  return { checkout: resolve(path), values: { ...given, subset } }
+  return { checkout: resolve(path), values: { ...given, pool, subset } }
 }
 
 function readJson(path) {
