@@ -37,7 +37,7 @@ export async function order(id, ctx, note) {
 }`
 
 export async function rollDeploy(kind: Parameters<typeof openServers>[0], count: number): Promise<void> {
-  const options = { ...(await openServers(kind)), delayQueueType: 'classic' }
+  const options = { ...(await openServers(kind, ['orders'])), delayQueueType: 'classic' }
   const folder = mkdtempSync(path.join(tmpdir(), 'deploy-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   writeFileSync(path.join(folder, 'ledger'), '')

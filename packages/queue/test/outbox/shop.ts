@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { createTestDatabase, useTestRabbit } from '@celeriac/testkit'
 import pg from 'pg'
 import { expect, onTestFinished } from 'vitest'
+import { BrokerMarks } from '../../src/outbox/broker-marks.ts'
 
 const program = join(import.meta.dirname, 'shop-program.mjs')
 const long = { timeout: 90_000, interval: 20 }
@@ -13,15 +14,19 @@ export async function setUpShop() {
   const [rabbit, database] = await Promise.all([useTestRabbit(), createTestDatabase()])
   const pool = new pg.Pool({ connectionString: database.url })
   const kills: (() => Promise<unknown>)[] = []
+  const marks = new Set<string>()
   onTestFinished(async () => {
     await Promise.all(kills.map((kill) => kill()))
     await pool.end()
+    const queues = [...marks].map((mark) => `${rabbit.topology.prefix}celeriac.outbox.${mark}`)
+    await rabbit.remove({ queues, exchanges: [] })
     await Promise.all([rabbit.close(), database.drop()])
   })
   await pool.query('create table orders (id serial primary key); create table shipped (id integer)')
 
   /** Returns a function that kills the program. */
   const start = (role: 'shop' | 'worker', brokerUrl = rabbit.url) => {
+    marks.add(new BrokerMarks({ broker: brokerUrl }).own)
     const args = [program, role, brokerUrl, rabbit.topology.prefix, database.url]
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] })
     const exited = once(child, 'exit')

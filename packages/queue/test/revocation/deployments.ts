@@ -12,7 +12,10 @@ export const deployments = [
 ] as const
 
 /** The options of an application on servers of this kind. */
-export async function openServers(kind: (typeof deployments)[number] | 'RabbitMQ with rpc://') {
+export async function openServers(
+  kind: (typeof deployments)[number] | 'RabbitMQ with rpc://',
+  ownQueues: string[] = [],
+) {
   if (kind.startsWith('Redis')) {
     const redis = await useTestRedis()
     onTestFinished(() => redis.close())
@@ -20,7 +23,10 @@ export async function openServers(kind: (typeof deployments)[number] | 'RabbitMQ
     return kind === 'Redis' ? { broker } : { broker, backend: 'rpc://' }
   }
   const rabbit = await useTestRabbit()
-  onTestFinished(() => rabbit.close())
+  onTestFinished(async () => {
+    await rabbit.remove({ queues: ownQueues.map((name) => rabbit.topology.prefix + name), exchanges: [] })
+    await rabbit.close()
+  })
   const broker = { broker: rabbit.url, prefix: rabbit.topology.prefix }
   if (kind === 'RabbitMQ with rpc://') return { ...broker, backend: 'rpc://' }
   if (kind === 'RabbitMQ with PostgreSQL') {

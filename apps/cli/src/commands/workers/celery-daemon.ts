@@ -3,6 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'
 import { resolve } from 'node:path'
 import { messageOf } from '@celeriac/core'
+import { readUserId } from '@celeriac/runtime/system'
 import { CliFault } from '../../cli-fault.ts'
 
 export interface DaemonFlags {
@@ -34,7 +35,7 @@ const toId = (given: string | undefined): string | number | undefined =>
   given !== undefined && /^\d+$/.test(given) ? Number(given) : given
 
 function dropPrivileges(user: string | number | undefined, group: string | number | undefined): void {
-  if (user !== undefined && process.getuid?.() === 0) {
+  if (user !== undefined && readUserId() === 0) {
     const primary = group ?? findPrimaryGroup(user)
     // A container's user may have only a number, and then has no further groups.
     if (typeof user === 'number' && group !== undefined) process.setgroups?.([primary])
