@@ -1,6 +1,7 @@
 /** `celeriac worker -A`: the worker of plain tasks, with the processes of a Celery application as its pool. */
 import { buildTopology, createBroker } from '@celeriac/broker'
 import {
+  BeatService,
   CeleryParent,
   describeCeleryTasks,
   watchStockWorkers,
@@ -29,10 +30,12 @@ export async function startCeleryWorker(
   const { logger } = options
   const python = chooseAppPython(config.python, command.env)
   const parent = await CeleryParent.start({ ...command, python }, logger)
-  const worker = await startConsuming(parent, config, options).catch(async (error: unknown) => {
-    await parent.stop()
-    throw error
-  })
+  const worker = await startConsuming(parent, { ...command, python }, config, options).catch(
+    async (error: unknown) => {
+      await parent.stop()
+      throw error
+    },
+  )
   parent.tell({ type: 'signal', name: 'worker_ready' })
   let isStopping = false
   void parent.ended.then((detail) => {
@@ -77,12 +80,13 @@ export async function checkCeleryApp(
 
 async function startConsuming(
   parent: CeleryParent,
+  command: CeleryCommand,
   config: ConfigWithOptionalBroker,
   options: DistributedOptions,
 ): Promise<RunningWorker> {
   const { logger } = options
   const { queuePrefix: prefix, autoscale } = config
-  const { nodeName, brokerUrl, concurrency, limitedQueues, plain } = await describeCeleryTasks(
+  const { nodeName, brokerUrl, concurrency, limitedQueues, beat, plain } = await describeCeleryTasks(
     parent,
     prefix,
     logger,
@@ -113,9 +117,10 @@ async function startConsuming(
     },
   })
   const stopWatching = watchStockWorkers(limitedQueues, broker, prefix, logger)
-  const end = (how: 'stop' | 'abort') => (): Promise<void> => {
+  const beatService = beat && new BeatService(command, beat, logger)
+  const end = (how: 'stop' | 'abort') => async (): Promise<void> => {
     stopWatching()
-    return worker[how]()
+    await Promise.all([worker[how](), beatService?.stop(how)])
   }
   return { ...worker, stop: end('stop'), abort: end('abort') }
 }

@@ -6,7 +6,7 @@ import time
 import uuid
 
 from celery import chain, chord
-from celery.schedules import crontab, schedule
+from celery.schedules import crontab
 from shop import FOLDER, PREFIX, app
 
 PER_TENANT = {"concurrency": {"key": "tenant", "max": 1, "name": "tenant"}}
@@ -104,12 +104,3 @@ if fault == "keys":
     rare.serializer = "pickle"
 if fault == "store":
     app.conf.result_backend = "rpc://"
-if fault == "beat":
-    app.conf.beat_scheduler = "django_celery_beat.schedulers:DatabaseScheduler"
-    for name, when in {
-        "dawn": type("solar", (schedule,), {})(60),
-        "elsewhere": crontab(nowfun=app.now),
-        "rounded": schedule(3_600, relative=True),
-        "hasty": 0.5,
-    }.items():
-        app.conf.beat_schedule[name] = {"task": "echo", "schedule": when}

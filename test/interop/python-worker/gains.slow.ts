@@ -20,8 +20,8 @@ test.each([
       'the task rare has the serializer pickle',
     ],
   ],
-  ['store', ['-B'], ['the limits of hold, rare need', '-B needs', 'celeriac_limit_store']],
-  ['beat', ['-B'], ['DatabaseScheduler', 'dawn has the schedule solar', 'elsewhere', 'rounded', 'hasty']],
+  ['store', ['-B'], ['the limits of hold, rare need', 'celeriac_limit_store']],
+  ['beat', ['-B', '--scheduler', 'shop:Missing'], ['the beat scheduler shop:Missing cannot be imported']],
 ])('the start is refused for the fault %s', async (fault, args, messages) => {
   const worker = (await useGains('rabbitmq')).launch(['-A', 'gains', ...args], { GAINS_FAULT: fault })
   expect(await worker.closed).toBe(78)

@@ -9,7 +9,7 @@ type Arguments = Readonly<Record<string, TaskValue | undefined>>
 /** Node.js decodes these to show, tag and key a call. Python decides what is accepted. */
 export const readableFormats = ['application/json', 'application/x-msgpack', 'application/x-yaml']
 
-export const storeAdvice =
+const storeAdvice =
   'a store that all workers share; set celeriac_limit_store to a redis:// or postgres:// URL'
 
 const listKeys = ({ celeriac: { concurrency, rate } }: ManifestTask): string[] =>

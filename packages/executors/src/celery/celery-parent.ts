@@ -1,41 +1,18 @@
-import { spawn, type ChildProcess } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import events from 'node:events'
 import type { Socket } from 'node:net'
-import path from 'node:path'
-import { AppError, messageOf, type Delivery, type JsonObject } from '@celeriac/core'
+import { AppError, messageOf, type Delivery } from '@celeriac/core'
 import { maxResultFrameBytes, RunnerSocket } from '@celeriac/python-pool'
-import { builtinAlgorithmsDir, systemClock, within, type Logger } from '@celeriac/runtime'
+import { systemClock, within, type Logger } from '@celeriac/runtime'
 import { parentFrameSchema, readFrames, writeFrame } from './frames.ts'
 import { parseManifest, refusal, type Manifest } from './manifest.ts'
-
-export interface CeleryCommand {
-  /** The interpreter of the application's environment. */
-  readonly python: string
-  readonly env: Readonly<Record<string, string | undefined>>
-  /** As in `celery -A`. */
-  readonly app: string
-  /** Keyword arguments of Celery's `Worker`. The application's settings fill in the rest. */
-  readonly options: JsonObject
-  /** With this, the application prints to standard error. */
-  readonly keepsOutputClean: boolean
-}
+import { spawnPython, type CeleryCommand } from './spawn-python.ts'
 
 interface ForkListener {
   /** The child is ready for calls. The socket is paused. */
   onConnected(socket: Socket): void
   onExit(detail: string): void
 }
-
-/** Our package is imported from this installation, whatever version the environment has, and nothing else is. */
-const bootstrap = `
-import sys
-if sys.version_info < (3, 11):
-    sys.exit("this worker needs Python 3.11 or newer, and %s is older" % sys.executable)
-sys.path.insert(0, sys.argv[1])
-import celeriac
-del sys.path[0]
-from celeriac.celery_worker import main
-main()`
 
 /** Receivers of `worker_shutdown` and `worker_process_shutdown` get this long. */
 export const farewellMs = 10_000
@@ -68,19 +45,13 @@ export class CeleryParent {
   }
 
   private constructor(command: CeleryCommand, server: RunnerSocket) {
-    const { python, app, options, keepsOutputClean } = command
-    const setup = { app, options, socket: server.path, token: server.token, worker_pid: process.pid }
+    const { child, ended } = spawnPython(command, 'celery_worker', {
+      socket: server.path,
+      token: server.token,
+    })
     this.#server = server
-    this.#process = spawn(python, ['-c', bootstrap, path.resolve(builtinAlgorithmsDir(), '../..')], {
-      env: { ...command.env, CELERIAC_CELERY_SETUP: JSON.stringify(setup) },
-      stdio: ['ignore', keepsOutputClean ? 2 : 1, 2],
-      // Ctrl-C must reach only the worker, which lets the calls finish.
-      detached: true,
-    })
-    this.ended = new Promise((resolve) => {
-      this.#process.once('error', ({ message }) => resolve(`${message}; name it with --python`))
-      this.#process.once('exit', (code, signal) => resolve(signal ? `signal ${signal}` : `exit code ${code}`))
-    })
+    this.#process = child
+    this.ended = ended
     this.manifest = new Promise((resolve, reject) => this.#asked.push({ resolve, reject })).then(
       parseManifest,
     )

@@ -10,7 +10,8 @@ import { messageOf, type Declaration, type JsonValue, type QueueSpec } from '@ce
 import { Celeriac, ChildPool, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
 import { tasksPerSecond, unreadBody, type AppLimits } from '@celeriac/queue/worker'
 import { stopNoticeMs, type Logger } from '@celeriac/runtime'
-import { checkBeat, listBeatEntries } from './beat-entries.ts'
+import { listBeatEntries, planBeatService } from './beat-entries.ts'
+import type { BeatServicePlan } from './beat-service.ts'
 import { CeleryChild } from './celery-child.ts'
 import { addLimits, readableFormats } from './celery-limits.ts'
 import type { CeleryParent } from './celery-parent.ts'
@@ -23,6 +24,7 @@ export interface CeleryTasks {
   readonly brokerUrl: string
   readonly concurrency: number
   readonly limitedQueues: readonly string[]
+  readonly beat: BeatServicePlan | null
   readonly plain: PlainTasksOptions
 }
 
@@ -57,7 +59,7 @@ export async function describeCeleryTasks(
     }),
   }).forWorker()
   const limits = base.limits as AppLimits
-  const problems = [...addLimits(manifest, limits), ...checkBeat(manifest, limits)]
+  const problems = addLimits(manifest, limits)
   if (problems.length > 0) throw refusal(problems)
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
   const names = [...tasks.keys()].toSorted()
@@ -80,13 +82,14 @@ export async function describeCeleryTasks(
     brokerUrl: broker,
     concurrency: manifest.concurrency,
     limitedQueues: manifest.limited_queues,
+    beat: planBeatService(manifest, limits, prefix),
     plain: {
       app: {
         ...base,
         tasks: { find: (name) => tasks.get(name) ?? null, names: () => names, hasBuiltIns: true },
         codec: toleratingCodec(base.codec),
         settler,
-        scheduleEntries: listBeatEntries(manifest, parent),
+        scheduleEntries: listBeatEntries(manifest, limits, parent),
         queueDeclarations: declarations,
         listQueues: () => [...declarations.keys()],
         controlCommands: new Map(manifest.commands.map((method) => [method, forward(method)])),

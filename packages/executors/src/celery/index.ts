@@ -1,3 +1,5 @@
-export { CeleryParent, type CeleryCommand } from './celery-parent.ts'
+export { BeatService } from './beat-service.ts'
+export { CeleryParent } from './celery-parent.ts'
 export { describeCeleryTasks, type CeleryTasks } from './celery-tasks.ts'
+export type { CeleryCommand } from './spawn-python.ts'
 export { watchStockWorkers } from './stock-watch.ts'

@@ -85,10 +85,18 @@ const manifestSchema = z.object({
   sends_events: z.boolean(),
   history,
   tasks: z.array(taskSchema),
-  /** The entries of `beat_schedule`, with -B. `when` is a cron expression, or seconds. */
-  schedules: z.array(
-    z.object({ name: z.string(), task: z.string(), when: z.union([z.string(), z.number()]) }),
-  ),
+  /** Null without -B. */
+  beat: z
+    .object({
+      app_name: z.string(),
+      /** The plain entries of `beat_schedule`. `when` is a cron expression, or seconds. */
+      entries: z.array(
+        z.object({ name: z.string(), task: z.string(), when: z.union([z.string(), z.number()]) }),
+      ),
+      /** There is a scheduler class, another kind of entry, or a receiver of beat's signals. */
+      needs_process: z.boolean(),
+    })
+    .nullable(),
   timezone: z.string(),
   commands: z.array(z.string()),
   warnings: z.array(z.string()),

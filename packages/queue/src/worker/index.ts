@@ -3,6 +3,7 @@ export { listenPrivately, type StopListening } from '../control/private-queue.ts
 export type { AppLimits } from '../limits/app-limits.ts'
 export { noteHeader } from '../limits/call-note.ts'
 export { isRate } from '../limits/limit-options.ts'
+export { createLimitStore } from '../limits/store-address.ts'
 export type { LimitedDeclaration } from '../limits/task-limits.ts'
 export { markMs } from '../schedules/schedule-state.ts'
 export type { ScheduleEntry } from '../schedules/task-schedule.ts'

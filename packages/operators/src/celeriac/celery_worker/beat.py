@@ -10,43 +10,62 @@ from itertools import groupby
 from typing import Any
 
 from celery import signals
-from celery.beat import Scheduler
+from celery.beat import PersistentScheduler, Scheduler
 from celery.schedules import crontab, schedule
+from celery.utils.imports import load_extension_class_names, symbol_by_name
 
 from . import Frame, Refusal
 
-_OWN_SCHEDULERS = ("celery.beat.PersistentScheduler", "celery.beat.Scheduler")
-_KEEP_BEAT = "leave out -B, and keep running celery beat"
+
+class ConfiguredEntries(Scheduler):  # type: ignore[misc]
+    """The entries of Celery's default scheduler, without its file."""
+
+    def setup_schedule(self) -> None:
+        self.merge_inplace(self.app.conf.beat_schedule)
+        self.install_default_entries(self.schedule)
 
 
-class Beat(Scheduler):  # type: ignore[misc]
+class SpecialEntries(ConfiguredEntries):
+    """The entries whose due times only Python can compute."""
+
+    def setup_schedule(self) -> None:
+        super().setup_schedule()
+        self.schedule = {name: entry for name, entry in self.schedule.items() if not _is_plain(entry.schedule)}
+
+
+def find_scheduler(app: Any, given: str | None) -> Any:
+    """Gives the class that `celery beat` would use, or None for Celery's own."""
+    name = given or app.conf.beat_scheduler
+    try:
+        found = symbol_by_name(name, aliases=dict(load_extension_class_names("celery.beat_schedulers")))
+    except (ImportError, AttributeError, ValueError) as error:
+        raise Refusal(f"the beat scheduler {name} cannot be imported: {error}") from error
+    # The module may have made an application of its own.
+    app.set_current()
+    return None if found in (Scheduler, PersistentScheduler) else found
+
+
+class Beat(ConfiguredEntries):
+    """The plain entries, which every worker fires. `beat_process.py` runs all else."""
+
     _error: Exception | None = None
 
     def __init__(self, app: Any, scheduler: str | None) -> None:
-        super().__init__(app, lazy=True)
-        self.merge_inplace(app.conf.beat_schedule)
-        self.install_default_entries(self.schedule)
-        problems = [f"the beat entry {each.name} {text}" for each in self.schedule.values() for text in _check(each)]
-        scheduler = str(scheduler or app.conf.beat_scheduler)
-        if scheduler.replace(":", ".") not in _OWN_SCHEDULERS:
-            problems.append(f"the beat scheduler {scheduler} is not supported; {_KEEP_BEAT}")
-        if problems:
-            raise Refusal(*problems)
+        self._has_own_class = find_scheduler(app, scheduler) is not None
+        super().__init__(app, lazy=self._has_own_class)
 
-    def describe(self) -> list[Frame]:
-        return [
+    def describe(self) -> Frame:
+        entries = [
             {"name": name, "task": entry.task, "when": _describe_schedule(entry.schedule)}
             for name, entry in self.schedule.items()
+            if _is_plain(entry.schedule)
         ]
+        needs_process = self._has_own_class or len(entries) < len(self.schedule) or _has_receivers()
+        return {"app_name": str(self.app.main), "entries": entries, "needs_process": needs_process}
 
     def list_warnings(self) -> Iterator[str]:
-        if "django_celery_beat" in sys.modules:
-            yield "-B fires only beat_schedule, and none of the periodic tasks in django-celery-beat's database"
-        for name in ("beat_init", "beat_embedded_init"):
-            live = (each() if isinstance(each, weakref.ref) else each for _, each in getattr(signals, name).receivers)
-            # Celery's own receiver only closes Django's connections in beat's process.
-            if any(each and not getattr(each, "__module__", "").startswith("celery.") for each in live):
-                yield f"the signal {name} has a receiver, but this worker never sends it"
+        if "django_celery_beat" in sys.modules and not self._has_own_class:
+            yield "-B fires only beat_schedule; for django-celery-beat's periodic tasks, add --scheduler django"
 
     def fire(self, frame: Frame) -> None:
         if time.time() > frame["until"]:
@@ -74,16 +93,17 @@ class Beat(Scheduler):  # type: ignore[misc]
             raise
 
 
-def _check(entry: Any) -> Iterator[str]:
-    when = entry.schedule
-    if type(when) not in (crontab, schedule):
-        yield f"has the schedule {type(when).__name__}, which is not supported; {_KEEP_BEAT}"
-    elif when.nowfun is not None:
-        yield f"has a nowfun, which is not supported; {_KEEP_BEAT}"
-    elif type(when) is schedule and when.relative:
-        yield "is relative, which is not supported; use a crontab"
-    elif type(when) is schedule and when.seconds < 1:
-        yield "has an interval of less than a second, which is not supported"
+def _is_plain(when: Any) -> bool:
+    if type(when) is schedule:
+        return when.nowfun is None and not when.relative and when.seconds >= 1
+    return type(when) is crontab and when.nowfun is None
+
+
+def _has_receivers() -> bool:
+    receivers = [each for _, each in (*signals.beat_init.receivers, *signals.beat_embedded_init.receivers)]
+    live = (each() if isinstance(each, weakref.ref) else each for each in receivers)
+    # Celery's own receiver only closes Django's connections in beat's process.
+    return any(each and not getattr(each, "__module__", "").startswith("celery.") for each in live)
 
 
 def _describe_schedule(when: Any) -> str | float:

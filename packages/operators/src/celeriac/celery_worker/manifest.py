@@ -62,7 +62,7 @@ def describe_worker(worker: Any, beat: Beat | None) -> Frame:
         "sends_events": bool(worker.task_events),
         "history": _describe_history(worker.celeriac_policies.undeclared),
         "tasks": [_describe_task(task, worker) for task in app.tasks.values()],
-        "schedules": beat.describe() if beat else [],
+        "beat": beat.describe() if beat else None,
         "timezone": str(app.timezone),
         "warnings": [*list_warnings(app, worker.options), *(beat.list_warnings() if beat else ())],
         # These answers need the application's own objects.
