@@ -35,8 +35,19 @@ export function parseWireValues(
   input: unknown,
   leniency?: Leniency,
 ): MaybePromise<Converted> {
+  const first = validate(schema, input, leniency)
+  const fits = !(first instanceof Promise) && first.error === undefined
+  return fits ? { data: first.data, input } : parseConverted(schema, input, first, leniency)
+}
+
+function parseConverted(
+  schema: TaskSchema,
+  input: unknown,
+  first: MaybePromise<Parsed>,
+  leniency?: Leniency,
+): MaybePromise<Converted> {
   const parse = (value: unknown, dropsNulls: boolean, round = 0): MaybePromise<Converted> =>
-    andThen(validate(schema, value, leniency), ({ data, error }) => {
+    andThen(round === 0 ? first : validate(schema, value, leniency), ({ data, error }) => {
       if (error === undefined) return { data, input: value }
       const conversions =
         round === mostRounds ? [] : findConversions(error.issues, value, [], dropsNulls, leniency)

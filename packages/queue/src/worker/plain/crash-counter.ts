@@ -90,13 +90,17 @@ export class CrashCounter {
 
   /** Gives null if the task may start at once, and resolves with false if a counted copy has taken its place. */
   admit(task: PlainTask, lacksSlot: () => boolean): Promise<boolean> | null {
-    const [[delivery], { app, logger, publisher }] = [task.deliveries, this.#deps]
+    const delivery = task.deliveries[0]
+    // Nearly every call ends here, before anything is allocated for it.
+    if (!delivery.redelivered && !this.#isStoredSuspect(task))
+      return this.#awaitTurn(task, lacksSlot)?.then(() => true) ?? null
+    const { app, logger, publisher } = this.#deps
     const awaitTurn = (): Promise<boolean> | null =>
       this.#awaitTurn(task, lacksSlot)?.then(() => true) ?? null
     // The store gives out its calls in the same order each time, so the culprit would always have the first turn.
     if (this.#isStoredSuspect(task))
       return this.#deps.patience.pause(Math.random() * pollMs).then(() => awaitTurn() ?? true)
-    if (!delivery.redelivered || !this.counts(delivery) || !countsAtStart(delivery, app)) return awaitTurn()
+    if (!this.counts(delivery) || !countsAtStart(delivery, app)) return awaitTurn()
     return markInBackend(`returned.${markerName(task.call)}`, app.backend, logger).then(
       async (wasStarted) => {
         if (!wasStarted || !(await publisher.offer(crashCopyOf(delivery)))) return awaitTurn() ?? true
@@ -112,8 +116,8 @@ export class CrashCounter {
     return this.#alone.then(async () => this.#awaitTurn(task, lacksSlot) ?? undefined)
   }
 
-  #isStoredSuspect({ deliveries: [delivery] }: PlainTask): boolean {
-    const returns = StoredCall.of(delivery)?.claim.returns ?? 0
+  #isStoredSuspect({ deliveries }: PlainTask): boolean {
+    const returns = StoredCall.of(deliveries[0])?.claim.returns ?? 0
     return returns >= (this.#hasChildren ? returnsWithChildren : suspiciousReturns)
   }
 
