@@ -1,7 +1,7 @@
 /** Plants dummy secrets wherever one can be configured, uses them carelessly, and searches all that people can read. */
 import { join } from 'node:path'
 import { secretVariables } from '@celeriac/runtime'
-import { uniqueName, useTestRabbit } from '@celeriac/testkit'
+import { uniqueName } from '@celeriac/testkit'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { schedulerConfigSchema } from '../../../apps/scheduler/src/config.ts'
@@ -91,7 +91,8 @@ async function untilReported({ admin }: Scene): Promise<void> {
     const held = { name: expect.stringContaining('.fetches'), state: 'running' }
     expect(open).toMatchObject([held, held])
     expect(await list('notifications')).not.toContainEqual(expect.objectContaining({ attempts: 0 }))
-    expect(await list('parked-messages')).toHaveLength(1)
+    // One is unreadable, and the other has invalid arguments.
+    expect(await list('parked-messages')).toHaveLength(2)
   })
 }
 
@@ -190,9 +191,6 @@ afterAll(async () => {
   await stopServices()
   for (const role of roles)
     await platform.withDatabase((client) => client.query(`DROP OWNED BY ${role}; DROP ROLE ${role}`))
-  const rabbit = await useTestRabbit()
-  await rabbit.remove({ queues: [`${platform.topology.prefix}celeriac.paused.host spare`], exchanges: [] })
-  await rabbit.close()
   await Promise.all([platform.destroy(), minio?.stop(), collector?.close()])
 })
 
