@@ -68,8 +68,8 @@ export async function useTestRabbit(): Promise<TestRabbit> {
           historyMarkerQueue(topology),
         ]
           .map(({ name }) => name)
-          // Workers with limited tasks declare it.
-          .concat(`${topology.prefix}celeriac.copies.celery`)
+          // Workers with limited tasks declare these.
+          .concat(`${topology.prefix}celeriac.copies.celery`, `${topology.prefix}celeriac.acknowledged`)
           // The first revocation declares it.
           .concat(`${topology.prefix}celeriac.revocations`),
         exchanges: [...topology.exchanges, ...exchanges]

@@ -90,7 +90,8 @@ export class CallIntake {
     const { task, entryId: id, limits } = call
     this.#host.metrics.waits.inc({ task: task.name, reason: limits.kind, place: 'store' })
     if (copies === null) return task.acknowledge('ack')
-    const kept = copies.keep(task.deliveries[0], { id, storedAt })
+    const isAtMostOnce = task.task.options.acksLate === false
+    const kept = copies.keep(task.deliveries[0], { id, storedAt, token: call.note.token, isAtMostOnce })
     this.#host.track(kept.then((isKept) => task.acknowledge(isKept ? 'ack' : 'requeue')))
   }
 

@@ -44,6 +44,8 @@ export type CallNote = z.output<typeof noteSchema> & {
     readonly hasResult: boolean
     readonly queues?: readonly string[]
   }
+  /** Only in the store: its name in the `AckLog`. */
+  readonly token?: string | undefined
   /** Only in the store: it has kept its place while it waits for a newer worker, since this time. */
   readonly unfitSince?: Instant
   /** Only in the store: it waits for a marker to pass through its queue. */

@@ -1,9 +1,10 @@
 import { headersSentAgain } from '@celeriac/broker'
-import { WorkerLostError, type TaskObject } from '@celeriac/celery'
+import type { TaskObject } from '@celeriac/celery'
 import { retryOfHeader } from '@celeriac/contracts/task-messages'
 import { isAppError, type LineClaim, type Instant, type JsonObject } from '@celeriac/core'
 import { backoffMs, type Logger } from '@celeriac/runtime'
 import { retryBackoff, type Patience } from '../worker/delivery/patience.ts'
+import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { finalFailure } from '../worker/plain/settling/settlement.ts'
@@ -23,7 +24,8 @@ import { beginHold, type HoldDeps } from './replacement-hold.ts'
 import { isRateKey, parseLine } from './stores/line-text.ts'
 import type { LeaseLimit, MergeLimit } from './task-limits.ts'
 
-export interface RunDeps extends LeaseDeps, Pick<HoldDeps, 'app'> {
+export interface RunDeps extends LeaseDeps {
+  readonly app: HoldDeps['app'] & Pick<TaskApp, 'settler'>
   readonly logger: Logger
   readonly patience: Patience
   readonly metrics: TaskLimitMetrics
@@ -95,7 +97,9 @@ export class LimitedRun implements LeaseListener {
     if (this.#isLost) return
     this.#isLost = true
     if (this.#job === null || this.#call.task.running === null) return
-    const { name: task, id } = this.#call.task
+    const { name: task, id, isAcknowledged } = this.#call.task
+    // An acknowledged call would be lost. A Python call goes on as it would without its limit, on Celery's worker too.
+    if (isAcknowledged || this.#deps.app.settler !== undefined) return
     this.#deps.logger.warn({ task, task_id: id }, "a task's lease was not renewed; the task is ended")
     if (!this.#isExpired) this.#deps.metrics.lostLeases.inc({ task, outcome: 'given_up' })
     this.#job.kill('handed_back')
@@ -105,10 +109,11 @@ export class LimitedRun implements LeaseListener {
     if (this.#isExpired || this.#job === null) return
     this.#isExpired = true
     const { name: task, id } = this.#call.task
+    const advice = this.#deps.app.settler ? '' : ", give the task isolation: 'process', or raise limitLease"
     this.#deps.metrics.lostLeases.inc({ task, outcome: 'expired' })
     this.#deps.logger.error(
       { task, task_id: id },
-      "a task outlived its lease, so its limit may have been exceeded; check the limit store, give the task isolation: 'process', or raise limitLease",
+      `a task outlived its lease, so its limit may have been exceeded; check the limit store${advice}`,
     )
   }
 
@@ -125,21 +130,14 @@ export class LimitedRun implements LeaseListener {
   }
 
   /** The outcome is recorded before anyone hears of it, so a caller who sees a failure finds the key free. */
-  async #finish(given: JobEnd, { returned }: RunningJob, limitS: number | null): Promise<JobEnd> {
+  async #finish(end: JobEnd, { returned }: RunningJob, limitS: number | null): Promise<JobEnd> {
     const { task, limits } = this.#call
     // An inline handler can outlive its kill, and counts against the limit until it returns.
     const releaseLater = (isMeant: (limit: LeaseLimit) => boolean): void => {
-      if (given.kind === 'killed' && returned !== undefined) void returned.then(() => this.#release(isMeant))
+      if (end.kind === 'killed' && returned !== undefined) void returned.then(() => this.#release(isMeant))
       else this.#release(isMeant)
     }
-    if ('hold' in given) await this.#hold(given.hold)
-    let end = given
-    // With `acksLate: false` the message is gone, so the task cannot be handed back.
-    if (this.#isLost && task.isAcknowledged && end.kind === 'killed' && end.reason === 'handed_back')
-      end = {
-        kind: 'failed',
-        failure: failureOf(new WorkerLostError(['the lease of its limit was not renewed'])),
-      }
+    if ('hold' in end) await this.#hold(end.hold)
     releaseLater(({ kind }) => kind === 'concurrency')
     const ended = limits.merge && (task.isRefused ? null : outcomeOf(end, task, limitS))
     // A task that has rejected itself comes back as a copy, like a retry.

@@ -9,7 +9,7 @@ import type { CopiesHost } from './safety-copies.ts'
 
 /** The worker, as its limits need it. */
 export interface LimiterHost extends CopiesHost, Pick<FeedHost, 'isTaking' | 'pump' | 'returnSlots'> {
-  readonly app: Pick<TaskApp, 'backend' | 'tasks'>
+  readonly app: Pick<TaskApp, 'backend' | 'tasks' | 'settler'>
   readonly held: HeldTasks
   readonly metrics: TaskLimitMetrics
   queues(): readonly string[]

@@ -6,9 +6,11 @@ import type { ReplacedCall } from '../canvas/replaced-calls.ts'
 import { resolveKept } from '../durable/kept-limits.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
+import { AckLog } from './ack-log.ts'
 import type { AppLimits } from './app-limits.ts'
 import { CallIntake } from './call-intake.ts'
 import { readNote } from './call-note.ts'
+import { findCrowdedLines } from './crowded-lines.ts'
 import { KeyRecords } from './key-records.ts'
 import type { Outcome } from './key-state.ts'
 import { LeaseThread } from './lease-thread.ts'
@@ -32,7 +34,7 @@ const leftoverCheckMs = { first: 10_000, later: 60_000 }
 /**
  * Enforces the limits of a worker's tasks.
  *   broker ─▶ unique or debounce ─▶ stored in its line ─▶ claimed with a slot, its leases and its turn ─▶ run ─▶ ended
- * A call that can start when it arrives is not stored, and stays at the broker until it has run.
+ * A call that can start when it arrives is not stored, and stays at the broker until it has run. So does one that lacks only a slot.
  */
 export class Limiter {
   readonly #limits: AppLimits
@@ -40,6 +42,7 @@ export class Limiter {
   readonly #deps: RunDeps
   readonly #intake: CallIntake
   readonly #copies: SafetyCopies | null
+  readonly #acks: AckLog | null
   /** The feed that has last got a slot comes last. */
   readonly #feeds = new Map<string, LineFeed>()
   /** The turn of the claim that the worker is reading. */
@@ -57,7 +60,9 @@ export class Limiter {
     )
     this.#limits = limits
     this.#host = host
-    this.#copies = limits.needsCopies(host.broker) ? new SafetyCopies(host, link, leaseMs) : null
+    const needsCopies = limits.needsCopies(host.broker)
+    this.#acks = needsCopies && host.broker.readAll !== undefined ? new AckLog(host) : null
+    this.#copies = needsCopies ? new SafetyCopies(host, link, this.#acks, leaseMs) : null
     this.#deps = {
       ...host,
       link,
@@ -157,7 +162,8 @@ export class Limiter {
     }
     let call: LimitedCall
     try {
-      const note = stored?.note ?? readNote(task.call)
+      const note =
+        stored?.note ?? Object.assign(readNote(task.call), this.#acks && { token: this.#acks.newToken() })
       const limits = withoutHeldKey(resolveKept(this.#limits, task, note), task)
       call = new LimitedCall(task, limits, note, stored, this.#host.broker.isLowPriorityFirst === true)
       if (
@@ -256,6 +262,14 @@ export class Limiter {
       leaseMs: this.#deps.leaseMs,
       rules: () => this.#limits.rules,
       hasCopies: () => this.#copies !== null,
+      // Python's queues are first in, first out unless a limit stops a call, so that Celery's tools see the backlog.
+      findCrowdedLines: (waiting) =>
+        findCrowdedLines(
+          waiting,
+          [...this.#deps.leases.values()].map(({ limit }) => limit.key),
+          host.app.settler === undefined,
+        ),
+      onReserved: ({ call }) => host.held.reserveElsewhere(call.task),
       onSent: ({ call }) => host.held.release(call.task),
       onStored: (filing, storedAt) => intake.onStored(filing, storedAt, this.#copies),
       onNotStored: (filing, isUncertain) => intake.onNotStored(filing, isUncertain),
@@ -278,6 +292,7 @@ export class Limiter {
         {
           queue,
           end: (end, isReview) => feed.end(end, isReview),
+          logAck: (token) => this.#acks && host.track(this.#acks.add(token)),
           reject: (rejected) => this.#deps.markers.reject(rejected),
         },
         this.#deps,
@@ -318,6 +333,9 @@ export class Limiter {
       host.free(task)
       if (task.state === 'active') step()
     }
+    const wasAcknowledged = this.#acks && stored && (await this.#wasAcknowledged(stored, this.#acks))
+    if (wasAcknowledged === 'unknown') return leave(() => host.giveBack(task))
+    if (wasAcknowledged === true) return leave(() => this.#dropRepeat(task))
     if (limits.merge !== null) {
       const { merge } = limits
       const verdict = await this.#intake.decide(call, merge, true).catch(() => null)
@@ -332,6 +350,29 @@ export class Limiter {
     if (this.#isStale(turn))
       return leave(() => (stored === undefined ? this.#intake.place(call) : host.giveBack(task)))
     return stored === undefined || call.group === '' ? run() : stored.holdDuring(run)
+  }
+
+  /** A claim that has expired may be that of a call whose end could not be stored. */
+  async #wasAcknowledged({ claim, note }: StoredCall, acks: AckLog): Promise<boolean | 'unknown'> {
+    if (note.token === undefined) return false
+    try {
+      const { tokens } = await (claim.returns > 0 ? acks.read() : acks.readSince(this.#deps.link.epoch))
+      return tokens.has(note.token)
+    } catch (err) {
+      this.#host.logger.warn(
+        { err },
+        'a limited call waits until the queue celeriac.acknowledged can be read',
+      )
+      await this.#host.patience.pause(1_000)
+      return 'unknown'
+    }
+  }
+
+  #dropRepeat(task: PlainTask): void {
+    const fields = { task: task.name, task_id: task.id }
+    this.#host.logger.warn(fields, 'the limit store has forgotten that a call was run; it is not run again')
+    this.#host.held.release(task)
+    task.acknowledge('ack')
   }
 
   /** A store that is always slow must not stop the calls for ever, so the tolerance grows. */

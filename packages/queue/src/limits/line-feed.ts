@@ -27,6 +27,10 @@ export interface FeedHost {
   rules(): LineExchange['rules']
   hasCopies(): boolean
   isTaking(queue: string): boolean
+  isStopping(): boolean
+  findCrowdedLines(waiting: readonly Filing[]): ReadonlySet<string>
+  /** The call may wait in the worker for a slot. */
+  onReserved(filing: Filing): void
   /** A feed wants slots. */
   pump(): void
   returnSlots(queue: string, count: number): void
@@ -42,6 +46,12 @@ export interface FeedHost {
   onClaim(claim: LineClaim, askedAt: Instant, filing: Filing | undefined): void
   onWaiting(): void
 }
+
+/** Calls of a group, and those that wait for a review, meet their rivals only in the store. */
+const needsStore = ({ place }: Filing): boolean => place.group !== '' || place.line === ''
+
+/** After a long outage all leases have run out, so the running calls get this long to take theirs again. */
+const renewalGraceMs = 10_000
 
 const most = { entries: 500, slots: 250, reviews: 100 }
 /** Another worker may have stored calls, or freed a limit, without having a slot to use. */
@@ -64,6 +74,8 @@ export class LineFeed {
   #releases: LineExchange['releases'][number][] = []
   #slots = 0
   #reviews = 0
+  /** The lines whose calls were stored although a slot was free. */
+  #stoppedLines = new Set<string>()
   /** A stored call may be able to start. */
   #isReady = false
   #isRequested = false
@@ -80,7 +92,18 @@ export class LineFeed {
 
   get wantsSlot(): boolean {
     const wanted = this.#isReady ? most.slots : this.#filings.length
-    return this.#slots < wanted && this.#host.link.isUp && this.#host.isTaking(this.queue)
+    return (
+      this.#slots < wanted &&
+      this.#host.link.isUp &&
+      this.#graceLeftMs <= 0 &&
+      this.#host.isTaking(this.queue)
+    )
+  }
+
+  get #graceLeftMs(): number {
+    const { link, leaseMs, clock } = this.#host
+    const { endedAt, ms } = link.outage
+    return ms < leaseMs / 2 ? 0 : endedAt + Math.min(renewalGraceMs, leaseMs / 6) - clock.now()
   }
 
   takeSlot(): void {
@@ -90,6 +113,7 @@ export class LineFeed {
 
   file(filing: Filing): void {
     this.#filings.push(filing)
+    if (!needsStore(filing)) this.#host.onReserved(filing)
     this.#isFilingInOrder ||= filing.call.limits.orderKey !== null
     this.request()
     this.#host.pump()
@@ -143,7 +167,7 @@ export class LineFeed {
         this.#isRequested = false
         this.#cancelTimer?.()
         const onSent = this.#onSent.splice(0)
-        await this.#exchange(onSent.length > 0)
+        await this.#exchange()
         for (const resolve of onSent) resolve()
         this.#isFilingInOrder = this.#filings.some(({ call }) => call.limits.orderKey !== null)
         if (!this.#isFilingInOrder) for (const resolve of this.#onFiled.splice(0)) resolve()
@@ -153,11 +177,16 @@ export class LineFeed {
     }
   }
 
-  async #exchange(isFlushing: boolean): Promise<void> {
+  async #exchange(): Promise<void> {
     const host = this.#host
-    const isUp = host.link.isUp || (await host.link.check())
+    const wasUp = host.link.isUp
+    const isUp = wasUp || (await host.link.check())
+    // It has asked for no slots while the store was unreachable.
+    if (isUp && !wasUp) host.pump()
     const isTaking = host.isTaking(this.queue)
-    const filings = this.#takeFilings(isFlushing || !isTaking ? most.entries : this.#countToFile())
+    if (isUp && this.#graceLeftMs > 0 && !host.isStopping()) return this.#waitForGrace()
+    // Calls of a queue that is no longer served would never get a slot. A worker that stops gives them back instead.
+    const filings = this.#takeFilings(isTaking || host.isStopping() ? this.#chooseFilings() : undefined)
     const slots = this.#slots
     const request: LineExchange = {
       queue: this.queue,
@@ -174,35 +203,45 @@ export class LineFeed {
     const askedAt = host.clock.now()
     const answer = isUp ? await this.#send(request) : null
     if (answer === null) this.#recover(request, filings, isUp)
-    else this.#accept(answer, filings, askedAt)
+    else this.#accept(answer, request, filings, askedAt)
     const isNeeded = this.#isReady || this.#filings.length > 0
     const spare = answer !== null && isNeeded ? 0 : this.#slots
     this.#slots -= spare
     host.returnSlots(this.queue, slots + spare)
   }
 
+  #waitForGrace(): void {
+    const slots = this.#slots
+    this.#slots = 0
+    this.#host.returnSlots(this.queue, slots)
+    this.#wakeAfter(this.#graceLeftMs, false)
+  }
+
   /**
-   * A call that arrives together with a slot need not be stored, which costs half as much. So while every exchange has
-   * slots, the other calls wait for the next one. Half the slots are left to stored calls that can start, so that the
-   * lines drain. An exchange without slots stores all calls, and a backlog of slow tasks still hides no key.
+   * A call that lacks only a slot is backlog, so it stays with the broker, and is sent along with its slot. It then need not
+   * be stored, which also costs half as much. Half the slots are left to stored calls that can start, so that the lines drain.
    */
-  #countToFile(): number {
-    const count = Math.ceil(this.#slots / (this.#isReady ? 2 : 1))
-    const next = this.#filings.slice(0, count)
-    const lines = new Set(next.map(({ place }) => (place.group === '' ? place.line : '')))
-    // Calls of a group are always stored, and calls that share a line usually are.
-    return lines.has('') || lines.size * 2 <= next.length ? most.entries : count
+  #chooseFilings(): (filing: Filing) => boolean {
+    const crowded = this.#host.findCrowdedLines(this.#filings.filter(({ call }) => call.task.isWaiting))
+    let slots = Math.ceil(this.#slots / (this.#isReady ? 2 : 1))
+    return (filing) => {
+      const { line } = filing.place
+      return needsStore(filing) || crowded.has(line) || this.#stoppedLines.has(line) || slots-- > 0
+    }
   }
 
   /** Calls that were revoked or given back meanwhile are left out. */
-  #takeFilings(limit: number): readonly Filing[] {
-    const waiting = this.#filings.filter(({ call }) => call.task.state === 'scheduled')
-    let count = 0
-    for (let bytes = 0; count < Math.min(waiting.length, limit) && bytes < lineTiming.bytes; count++)
-      bytes += waiting[count]?.call.task.deliveries[0].body.byteLength ?? 0
-    this.#filings = waiting.splice(count)
-    for (const filing of waiting) this.#host.onSent(filing)
-    return waiting
+  #takeFilings(isChosen: (filing: Filing) => boolean = () => true): readonly Filing[] {
+    const [taken, left]: [Filing[], Filing[]] = [[], []]
+    let bytes = 0
+    for (const filing of this.#filings.filter(({ call }) => call.task.isWaiting)) {
+      const isTaken = taken.length < most.entries && bytes < lineTiming.bytes && isChosen(filing)
+      if (isTaken) bytes += filing.call.task.deliveries[0].body.byteLength
+      ;(isTaken ? taken : left).push(filing)
+    }
+    this.#filings = left
+    for (const filing of taken) this.#host.onSent(filing)
+    return taken
   }
 
   /** The claims of an answer that comes too late go back at once. Those of a lost answer expire. */
@@ -224,14 +263,14 @@ export class LineFeed {
   #recover({ releases, ends }: LineExchange, filings: readonly Filing[], wasSent: boolean): void {
     this.#releases = [...releases, ...this.#releases]
     this.#ends = [...ends, ...this.#ends]
-    const unsent = wasSent ? [] : this.#takeFilings(most.entries)
+    const unsent = wasSent ? [] : this.#takeFilings()
     const kept = [...filings, ...unsent].filter((filing) => this.#host.onNotStored(filing, wasSent))
     this.#filings = [...kept, ...this.#filings]
     this.#isReady = false
     this.#wakeAfter(pollMs.idle, false)
   }
 
-  #accept(answer: LineAnswer, filings: readonly Filing[], askedAt: Instant): void {
+  #accept(answer: LineAnswer, { slots }: LineExchange, filings: readonly Filing[], askedAt: Instant): void {
     const host = this.#host
     const { claims, readyInMs, reviewInMs } = answer
     this.waiting = answer.waiting
@@ -245,11 +284,17 @@ export class LineFeed {
       else if (directIds.delete(filing.call.entryId)) direct.set(filing.call.entryId, filing)
       else host.onStored(filing, answer.now)
     }
+    if (slots > 0) {
+      const started = new Set(claims.map(({ id }) => id))
+      const stopped = claims.length < slots ? filings.filter(({ call }) => !started.has(call.entryId)) : []
+      this.#stoppedLines = new Set(stopped.map(({ place }) => place.line))
+    }
     for (const claim of claims) {
       if (claim.line === '') this.#reviews += 1
       host.onClaim(claim, askedAt, direct.get(claim.id))
     }
-    if (this.#filings.length > 0) this.request()
+    // More calls may have to be stored than one exchange carries.
+    if (this.#filings.length > 0 && filings.length > claims.length) this.request()
     if (!host.isTaking(this.queue)) return
     const untilReady = this.#isReady ? Infinity : (readyInMs ?? Infinity)
     const untilReview = this.#reviews < most.reviews ? (reviewInMs ?? Infinity) : Infinity

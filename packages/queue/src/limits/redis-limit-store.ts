@@ -52,6 +52,8 @@ interface Commands {
 
 /** Task limits in Redis. Leases, turns and records have a time to live, unless that would let Redis evict them. */
 export class RedisLimitStore implements TaskLineStore {
+  /** How often it has connected again, perhaps to a server with older data. */
+  reconnects = 0
   readonly #server: RedisServer
   readonly #prefix: string
   readonly #exchanges = new RedisExchanges()
@@ -70,6 +72,7 @@ export class RedisLimitStore implements TaskLineStore {
     if (this.#client !== null) return
     const client = await createRedisClient<Commands>(this.#server, { name: 'celeriac-limits', scripts })
     await connectRedis(client)
+    client.on('reconnecting', () => (this.reconnects += 1))
     this.#policy = await readInfo(client, 'memory', 'maxmemory_policy')
     this.#memoryReader = await findMemoryReader(client)
     this.#client = client

@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
+import { parkMalformed } from '@celeriac/broker'
 import { returnsHeader } from '@celeriac/celery'
-import type { Consumer, CopyCheck, CopyState, Delivery, QueueSpec } from '@celeriac/core'
+import { AppError, type Consumer, type CopyCheck, type CopyState, type Delivery } from '@celeriac/core'
+import type { QueueSpec } from '@celeriac/core'
 import { z } from 'zod'
 import { parseJsonHeader } from '../json-header.ts'
 import { declareMissing } from '../declare-missing.ts'
@@ -9,8 +11,9 @@ import type { Destinations } from '../destinations.ts'
 import { copyOf, notedReturns } from '../worker/delivery/redelivery.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
 import type { DelayedReturn } from '../worker/plain/waiting/delayed-return.ts'
+import type { AckLog, Acknowledged } from './ack-log.ts'
 import type { StoreLink } from './store-link.ts'
-import { messageOf } from './stored-call.ts'
+import { heldKeyOf, messageOf } from './stored-call.ts'
 
 export interface CopiesHost extends WorkerNode {
   readonly delays: DelayedReturn
@@ -20,8 +23,24 @@ export interface CopiesHost extends WorkerNode {
 }
 
 const copyHeader = 'celeriac_copy'
-const copySchema = z.object({ id: z.string(), storedAt: z.number(), checks: z.int().nonnegative() })
+const copySchema = z.object({
+  id: z.string(),
+  storedAt: z.number(),
+  checks: z.int().nonnegative(),
+  /** When the store last had the call. */
+  seenAt: z.number().optional(),
+  token: z.string().optional(),
+  /** The store lacked the call at the last check. A worker that runs it has renewed its lease since. */
+  isMissed: z.boolean().optional(),
+  isAtMostOnce: z.boolean().optional(),
+})
 type CopyNote = z.output<typeof copySchema>
+
+interface Arrival {
+  readonly delivery: Delivery
+  readonly queue: string
+  readonly note: CopyNote
+}
 
 const prefetch = 200
 const longestDelayS = 1_024
@@ -36,11 +55,12 @@ export function nameCopiesQueue(queue: string, { prefix }: { readonly prefix: st
 /**
  * A store that may lose data never holds the only copy of a call. The broker keeps another in its delay queues, from where
  * it comes back to a queue of its own: it is dropped if the call has ended, waits again if the call is still stored, and
- * otherwise returns to the call's queue.
+ * otherwise returns to the call's queue, unless it was acknowledged or a worker still runs it.
  */
 export class SafetyCopies {
   readonly #host: CopiesHost
   readonly #link: StoreLink
+  readonly #acks: AckLog | null
   /** A power of two, so that a copy passes a single delay queue. */
   readonly #firstDelayS: number
   readonly #consumers = new Map<string, Promise<Consumer>>()
@@ -48,7 +68,8 @@ export class SafetyCopies {
   #isStopped = false
   #hasWarned = false
 
-  constructor(host: CopiesHost, link: StoreLink, leaseMs: number) {
+  constructor(host: CopiesHost, link: StoreLink, acks: AckLog | null, leaseMs: number) {
+    this.#acks = acks
     this.#host = host
     this.#link = link
     this.#firstDelayS = 2 ** Math.ceil(Math.log2((2 * leaseMs) / 1_000))
@@ -66,7 +87,7 @@ export class SafetyCopies {
   }
 
   /** Resolves with true when the broker has the copy. */
-  async keep(delivery: Delivery, check: CopyCheck): Promise<boolean> {
+  async keep(delivery: Delivery, check: Omit<CopyNote, 'checks'>): Promise<boolean> {
     try {
       await this.watch(delivery.queue)
     } catch {
@@ -103,11 +124,12 @@ export class SafetyCopies {
       reject() {},
     }
     const noted = { [copyHeader]: JSON.stringify(note) }
-    const delayS = Math.max(this.#firstDelayS, Math.min(longestDelayS, this.#firstDelayS * 4 ** note.checks))
+    const usualS = Math.max(this.#firstDelayS, Math.min(longestDelayS, this.#firstDelayS * 4 ** note.checks))
+    const delayS = note.isMissed === true ? Math.max(1, this.#firstDelayS / 4) : usualS
     const report = await delays.send(copy, delayS * 1_000, noted)
     if (report !== 'unroutable') return report === 'confirmed'
     // Without delay queues, the copies circle in their queue instead, one prefetch each second.
-    if (note.checks > 0) await this.#host.patience.pause(1_000)
+    if (note.checks > 0 || note.isMissed === true) await this.#host.patience.pause(1_000)
     return (await publisher.deliver(copyOf(copy, noted))) === 'confirmed'
   }
 
@@ -115,20 +137,59 @@ export class SafetyCopies {
     await setImmediate()
     const arrived = this.#arrived.splice(0).map((each) => ({ ...each, note: readCopyNote(each.delivery) }))
     const states = await this.#askStore(arrived.map(({ note }) => note))
-    const settle = async (
-      { delivery, queue, note }: (typeof arrived)[number],
-      state?: CopyState,
-    ): Promise<void> => {
-      const checks = note.checks + (state === undefined ? 0 : 1)
-      const isDone =
-        state === 'ended' ||
-        (await (state === 'lost'
-          ? this.#restore(delivery, queue)
-          : this.#send(delivery, queue, { ...note, checks })))
-      if (isDone) delivery.ack()
-      else delivery.requeue()
+    const log = states.includes('lost') ? await this.#readLog() : undefined
+    await Promise.all(arrived.map((each, index) => this.#settle(each, states[index], log)))
+  }
+
+  async #settle(
+    arrival: Arrival,
+    state: CopyState | undefined,
+    log: Acknowledged | undefined,
+  ): Promise<void> {
+    const { delivery, queue, note } = arrival
+    const finish = (isSent: boolean): void => (isSent ? delivery.ack() : delivery.requeue())
+    const wait = async (changes: Partial<CopyNote>): Promise<void> =>
+      finish(await this.#send(delivery, queue, { ...note, ...changes }))
+    if (state === 'ended') return delivery.ack()
+    if (state === 'stored')
+      return wait({ checks: note.checks + 1, seenAt: this.#host.clock.now(), isMissed: false })
+    if (state === undefined || log === undefined) return wait({ isMissed: false })
+    if (note.token !== undefined) {
+      if (log.tokens.has(note.token)) return delivery.ack()
+      if (note.isMissed !== true || (await this.#mayBeHeld(note.token))) return wait({ isMissed: true })
     }
-    await Promise.all(arrived.map((each, index) => settle(each, states[index])))
+    if (note.isAtMostOnce === true && (note.seenAt ?? note.storedAt) <= log.trimmedAt)
+      return this.#park(delivery, queue)
+    finish(await this.#restore(delivery, queue))
+  }
+
+  #mayBeHeld(token: string): Promise<boolean> {
+    const probe = { key: heldKeyOf(token), holder: 'copy', max: 1, leaseMs: 1 }
+    return this.#link
+      .call((store) => store.acquireLease(probe))
+      .then(
+        ({ isGranted }) => !isGranted,
+        () => true,
+      )
+  }
+
+  /** Gives undefined while the log cannot be read, and the copies then wait for their next check. */
+  async #readLog(): Promise<Acknowledged | undefined> {
+    if (this.#acks === null) return { tokens: new Set(), trimmedAt: 0 }
+    return this.#acks.read().catch((err: unknown) => {
+      this.#host.logger.warn({ err }, 'calls that the limit store has lost wait for celeriac.acknowledged')
+      return undefined
+    })
+  }
+
+  /** Only a person can tell whether this call has run. */
+  async #park(delivery: Delivery, queue: string): Promise<void> {
+    const { broker, topology, logger } = this.#host
+    const error = new AppError('TASK_WORKER_LOST', 'the limit store has lost the call, which may have run')
+    logger.error({ queue, task_id: delivery.correlationId }, `${error.message}; it is parked`)
+    const settling = { ack: () => delivery.ack(), requeue: () => delivery.requeue() }
+    const original = { ...messageOf(delivery), ...settling, queue, reject: () => delivery.reject() }
+    await parkMalformed(broker, topology, original, error, logger)
   }
 
   /** Gives no states while the store is unreachable. A store that cannot check copies is not the one that they were made for. */
@@ -139,7 +200,7 @@ export class SafetyCopies {
       .catch(() => [])
   }
 
-  /** It may have run before the store forgot it, so it counts as redelivered. */
+  /** Its worker may have died, so it counts as redelivered. */
   async #restore(delivery: Delivery, queue: string): Promise<boolean> {
     const { publisher, logger } = this.#host
     if (!this.#hasWarned)

@@ -29,6 +29,10 @@ export class StoreLink {
   #failedAt: Instant = 0
   #warnedAt = Number.NEGATIVE_INFINITY
   #isReported = false
+  #redis: RedisLimitStore | undefined
+  #downSince: Instant = 0
+  /** When its latest outage ended, and how long that was. */
+  outage = { endedAt: Number.NEGATIVE_INFINITY, ms: 0 }
   #cleanedAt = Number.NEGATIVE_INFINITY
 
   constructor(open: () => Promise<OpenedLimitStore>, clock: Clock, logger: Logger, onChange: () => void) {
@@ -42,6 +46,7 @@ export class StoreLink {
           await opened.store.stop()
           throw error
         })
+      if (opened.store instanceof RedisLimitStore) this.#redis = opened.store
       this.#stopWatching = await opened.store.watchCalls?.(onChange)
       return opened
     })
@@ -49,6 +54,11 @@ export class StoreLink {
 
   get isUp(): boolean {
     return this.#state === 'up'
+  }
+
+  /** It changes whenever the store may have lost data. */
+  get epoch(): number {
+    return this.#redis?.reconnects ?? 0
   }
 
   /** The store reports its changes, so nobody needs to poll it. */
@@ -112,6 +122,8 @@ export class StoreLink {
 
   #onAnswer(store: TaskLineStore): void {
     if (this.#state === 'closed') return
+    if (this.#state === 'down')
+      this.outage = { endedAt: this.#clock.now(), ms: this.#clock.now() - this.#downSince }
     this.#state = 'up'
     if (this.#isReported) this.#logger.info('the limit store is reachable again')
     this.#isReported = false
@@ -120,6 +132,7 @@ export class StoreLink {
 
   #onFailure(err: unknown): void {
     if (this.#state === 'closed') return
+    if (this.#state !== 'down') this.#downSince = this.#clock.now()
     this.#state = 'down'
     this.#failedAt = this.#clock.now()
     if (this.#isReported || this.#failedAt - this.#warnedAt < warningIntervalMs) return

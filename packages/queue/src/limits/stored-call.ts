@@ -16,6 +16,9 @@ export function entryIdOf({ key, name, queue, call, deliveries }: PlainTask): st
   return entryPrefixOf(call.id) + digest.slice(0, 12)
 }
 
+/** A worker renews this lease while it holds the call, so that even a store that has lost the call shows it. */
+export const heldKeyOf = (token: string): string => `held:${token}`
+
 type Message = Omit<Delivery, 'queue' | 'ack' | 'requeue' | 'giveBack' | 'reject'>
 
 /**
@@ -46,12 +49,16 @@ export function decodeMessage(text: string): Message {
 /** A copy of a claimed call may arrive before the claim ends. This note keeps it from being taken for a repeat. */
 export function encodeTravellingNote(note: CallNote, { id, generation }: LineClaim): string {
   const entry = { id, generation: generation + 1 }
-  return JSON.stringify(Object.assign({}, note, { entry, awayUntil: undefined, probe: undefined }))
+  return JSON.stringify(
+    Object.assign({}, note, { entry, awayUntil: undefined, probe: undefined, token: undefined }),
+  )
 }
 
 export interface ClaimHost {
   readonly queue: string
   end(end: ClaimEnd, isReview: boolean): void
+  /** The call with this token must not run again, even if the store forgets its end. */
+  logAck(token: string): void
   /** Lets the broker reject a copy, so that the queue's dead-letter exchange applies. Resolves with false if that failed. */
   reject(delivery: Delivery): Promise<boolean>
 }
@@ -69,7 +76,7 @@ export class StoredCall {
   ending: Pick<ClaimEnd, 'outcome' | 'place'> = { outcome: 'ended' }
   readonly #host: ClaimHost
   readonly #deps: LeaseDeps
-  readonly #lease: Lease
+  readonly #leases: readonly Lease[]
   #expired: StoredCall | undefined
   #state: 'open' | 'held' | 'acknowledged' | 'settled' = 'open'
 
@@ -85,11 +92,9 @@ export class StoredCall {
     this.note = JSON.parse(claim.note) as CallNote
     this.#host = host
     this.#deps = deps
-    this.#lease = new Lease(
-      { kind: 'claim', key: `claim:${holder}`, max: 1 },
-      { holder, askedAt },
-      deps,
-      ignoresLoss,
+    const keys = [`claim:${holder}`, ...(this.note.token === undefined ? [] : [heldKeyOf(this.note.token)])]
+    this.#leases = keys.map(
+      (key) => new Lease({ kind: 'claim', key, max: 1 }, { holder, askedAt }, deps, ignoresLoss),
     )
     this.delivery = Object.assign(message, {
       headers: Object.assign(message.headers ?? {}, { [noteHeader]: encodeTravellingNote(this.note, claim) }),
@@ -134,8 +139,11 @@ export class StoredCall {
   }
 
   #acknowledge(): void {
+    if (this.#state !== 'held' && this.#state !== 'open') return
+    const { ending } = this.#expired ?? this
+    if (ending.outcome !== 'returned' && this.note.token !== undefined) this.#host.logAck(this.note.token)
     if (this.#state === 'held') this.#state = 'acknowledged'
-    else if (this.#state === 'open') this.#settle((this.#expired ?? this).ending)
+    else this.#settle(ending)
   }
 
   #reject(): void {
@@ -147,7 +155,7 @@ export class StoredCall {
   #settle(how: Pick<ClaimEnd, 'outcome' | 'place'>): void {
     if (this.#state === 'settled') return
     this.#state = 'settled'
-    this.#lease.stopRenewing()
+    for (const lease of this.#leases) lease.stopRenewing()
     const { id, holder, line } = this.claim
     this.#host.end({ id, holder, ...how }, line === '')
   }

@@ -3,7 +3,7 @@
  * its backend, and without a scheduler. The log is a queue that nobody consumes. Writers append to it, and a reader that finds
  * many messages merges them. It publishes the merged ones before it deletes the others, so a crash leaves duplicates.
  */
-import { AppError, maxTaskBytes, type Broker, type Clock, type Instant } from '@celeriac/core'
+import { AppError, maxTaskBytes, type Broker, type Clock, type Instant, type QueueSpec } from '@celeriac/core'
 import { z } from 'zod'
 import type { Revocation, RevocationStore } from '../result/result-backend.ts'
 import { callFilterSchema, type RevokedFilter } from './call-filter.ts'
@@ -36,6 +36,14 @@ const mostSpareMessages = 200
 const attemptsKeptMs = 90 * 86_400_000
 /** Each reading counts as a return, and RabbitMQ 4 would drop a message after 20 of them. */
 const deliveryLimit = 2_000_000_000
+
+/** Describes a queue for `Broker.readAll`. */
+export const logQueueOf = (name: string): QueueSpec => ({
+  name,
+  type: 'quorum',
+  isSingleActiveConsumer: true,
+  deliveryLimit,
+})
 
 /** @internal */
 export class RevocationLog {
@@ -132,13 +140,7 @@ export class RevocationLog {
     }))
     let outcomes = await this.#broker.publish(messages)
     if (outcomes.includes('unroutable')) {
-      const queue = {
-        name: this.#queue,
-        type: 'quorum',
-        isSingleActiveConsumer: true,
-        deliveryLimit,
-      } as const
-      await this.#broker.declare({ queues: [queue] })
+      await this.#broker.declare({ queues: [logQueueOf(this.#queue)] })
       outcomes = await this.#broker.publish(messages)
     }
     if (outcomes.every((outcome) => outcome === 'confirmed')) return true

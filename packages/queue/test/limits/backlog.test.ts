@@ -30,6 +30,16 @@ describe('behind a backlog', () => {
     expect(await count('task_limit_waits_total')).toBeLessThan(100)
   })
 
+  it('calls that lack only a slot stay in their queue, or are reserved', async () => {
+    const { app, pass, work, connect, startWorker } = await limitedApp()
+    const task = app.task('slow', numbered, () => work(1_000), { concurrency: { key: ([n]) => n, max: 1 } })
+    await app.applyMany(range(100).map((n) => task.si(n)))
+    const { worker } = await startWorker(1)
+    await pass(2_500)
+    expect(await (await connect()).depths(['celery'])).toMatchObject([{ messages: 94 }])
+    expect([worker.plain.held.all('reserved').length, worker.plain.limiter.waiting]).toEqual([3, 0])
+  })
+
   it('unique calls that were made before the run share it, however long the backlog takes', async () => {
     const { app, task, ran, pass, work, startWorker } = await setUp({ unique: { key: oneKey, for: 0 } })
     const slow = app.task('slow', z.tuple([]), () => work(60_000))

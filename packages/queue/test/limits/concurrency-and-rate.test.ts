@@ -221,10 +221,24 @@ describe('an unreachable limit store', () => {
     expect(logs.map(({ msg }) => msg)).toEqual([expect.stringContaining('the limit store is unreachable')])
   })
 
-  it.each([
-    [true, 'SUCCESS'],
-    [false, 'FAILURE'],
-  ])('ends a handler before its lease runs out (acksLate: %s)', async (acksLate, status) => {
+  it('lets a call finish that cannot be handed back, and keeps its key for it after the outage', async () => {
+    const { app, startWorker, pass, work, store } = await limitedApp()
+    const overlaps = new Overlaps()
+    const handler = ([ms]) => overlaps.during('all', () => work(ms))
+    const task = app.task('job', z.tuple([z.int()]), handler, { concurrency: { max: 1 }, acksLate: false })
+    await Promise.all([startWorker(), startWorker()])
+    const long = await task.delay(150_000)
+    await pass(300)
+    const next = await task.delay(1)
+    await pass(450, 50)
+    store.isDown = true
+    await pass(90_000, 250)
+    store.isDown = false
+    await pass(70_000, 250)
+    expect([await statuses([long, next]), overlaps.most.get('all')]).toEqual([allSucceeded, 1])
+  })
+
+  it('ends a handler before its lease runs out, and runs it again', async () => {
     const { app, startWorker, pass, store, clock } = await limitedApp()
     const ranFor: number[] = []
     const handler = async (_args, { signal }) => {
@@ -232,7 +246,7 @@ describe('an unreachable limit store', () => {
       if (ranFor.length === 0) await once(signal, 'abort')
       ranFor.push(clock.now() - startedAt)
     }
-    const task = app.task('job', z.tuple([]), handler, { concurrency: { max: 1 }, acksLate })
+    const task = app.task('job', z.tuple([]), handler, { concurrency: { max: 1 } })
     await startWorker()
     const result = await task.delay()
     await pass(100)
@@ -244,7 +258,7 @@ describe('an unreachable limit store', () => {
     expect(ranFor).toHaveLength(1)
     store.isDown = false
     await pass(20_000, 500)
-    expect(await result.status()).toBe(status)
+    expect(await result.status()).toBe('SUCCESS')
   })
 })
 

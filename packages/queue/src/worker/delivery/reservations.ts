@@ -48,9 +48,14 @@ export class Reservations<Task extends ReceivedTask, End> {
   }
 
   reserve(task: Task): void {
+    this.reserveElsewhere(task)
+    this.#line.push(task)
+  }
+
+  /** The task waits for a slot in another line than this one, and must be withdrawn before it starts. */
+  reserveElsewhere(task: Task): void {
     task.state = 'reserved'
     this.reserved += 1
-    this.#line.push(task)
   }
 
   /** Takes the first task whose queue has room out of the line, and makes it active. */
