@@ -20,6 +20,8 @@ PRIVATE_NAMES: dict[str, str | None] = {
     "celery.apps.worker:Worker.on_start": "self",
     "celery.beat:Service.get_scheduler": "self",
     "celery.beat:Service.start": "self embedded_process",
+    "celery.backends.base:BaseKeyValueStoreBackend._get_task_meta_for": "self task_id",
+    "celery.backends.redis:RedisBackend._unpack_chord_result": "self tup decode",
     "celery.concurrency.prefork:process_destructor": "pid exitcode",
     "celery.concurrency.prefork:process_initializer": "app hostname",
     "celery.utils.imports:load_extension_class_names": "namespace",

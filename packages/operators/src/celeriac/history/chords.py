@@ -50,12 +50,12 @@ def describe_unreached(body: Mapping[str, Any], error: BaseException | None) -> 
     }
     return [
         start_record({**options, "id": options["task_id"], "task": name}, "failed") | failure
-        for name, options in _list_calls(body)
+        for name, options in list_calls(body)
         if options.get("task_id")
     ]
 
 
-def _list_calls(signature: Mapping[str, Any]) -> Iterator[tuple[object, Mapping[str, Any]]]:
+def list_calls(signature: Mapping[str, Any]) -> Iterator[tuple[object, Mapping[str, Any]]]:
     """Yields the name and the options of each task in a signature, and of those that are chained after it."""
     options, kind = signature.get("options") or {}, signature.get("subtask_type")
     if kind is None:
@@ -63,4 +63,4 @@ def _list_calls(signature: Mapping[str, Any]) -> Iterator[tuple[object, Mapping[
     parts = (signature.get("kwargs") or {}) if kind else {}
     for part in (parts.get("tasks"), parts.get("header"), parts.get("body"), options.get("chain")):
         for each in [part] if isinstance(part, Mapping) else part or ():
-            yield from _list_calls(each)
+            yield from list_calls(each)

@@ -15,10 +15,12 @@ from celery.utils.imports import symbol_by_name
 from celery.utils.serialization import get_pickled_exception
 
 from .attempts import Attempt, AttemptRecorder, Outcome
+from .chord_rules import hook_chord_rules
 from .chords import hook_failed_chords
 from .find_secrets import Call
 from .policies import Policies
 from .records import logger, never_raises
+from .reused_ids import hook_reused_ids
 from .sender import Sender
 
 
@@ -30,6 +32,8 @@ def create_worker_step(policies: Policies, sender: Sender) -> type:
             recorder = AttemptRecorder(consumer, policies, sender)
             _hook_refusals(consumer, recorder)
             hook_failed_chords(consumer.app, policies, sender)
+            hook_chord_rules(consumer.app)
+            hook_reused_ids(consumer.app)
             for task in consumer.app.tasks.values():
                 task.Request = _extend_request(symbol_by_name(task.Request), recorder)
 
