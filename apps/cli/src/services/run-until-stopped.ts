@@ -1,4 +1,10 @@
-import { runServices, startTracing, type Logger, type Service } from '@celeriac/runtime'
+import {
+  runServices,
+  startTracing,
+  type Logger,
+  type RunServicesOptions,
+  type Service,
+} from '@celeriac/runtime'
 import type { Cli } from '../cli.ts'
 import { processEnv } from '../config.ts'
 import { cliVersion } from '../version.ts'
@@ -30,10 +36,17 @@ export async function runUntilStopped(
   cli: Cli,
   onStarted: () => void,
   shutdown?: AbortSignal,
+  signals: RunServicesOptions['signals'] = process,
 ): Promise<void> {
   tolerateLostTerminal()
   const tracing = await startTracing(name, cliVersion, processEnv(), logger)
-  const outcome = await runServices(services, { logger, onStarted, shutdown, ignoresHangUp: isUnderNohup() })
+  const outcome = await runServices(services, {
+    logger,
+    onStarted,
+    shutdown,
+    signals,
+    ignoresHangUp: isUnderNohup(),
+  })
   // The exporter would keep the process alive while it retries a collector that is unreachable.
   if (outcome === 'stopped' && (await tracing?.stop()) === false) endSoon()
   if (outcome === 'aborted') cli.end('interrupted')

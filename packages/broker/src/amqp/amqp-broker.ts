@@ -49,12 +49,16 @@ export interface AmqpBrokerOptions {
   readonly logger: Logger
   /** The first connection may take this long, and so may each later attempt. @default 10,000 */
   readonly connectTimeoutMs?: number
+  /** `start` goes on trying an unreachable server for this long. @default connectTimeoutMs for each URL */
+  readonly startWaitMs?: number
   /** A dead peer is noticed after two to three of these. Default 10, or 3 with failover URLs; 0 = never. A `heartbeat` in the URL wins. */
   readonly heartbeatS?: number
   /** Set this in a process that runs user code on its event loop: the connections then survive while it is busy. */
   readonly mayBlockEventLoop?: boolean
   /** Set this for a worker of plain tasks: it then keeps its deliveries through a pause of half a minute. */
   readonly toleratesPauses?: boolean
+  /** With `toleratesPauses`, this heartbeat is offered to RabbitMQ, which waits for two of them. @default 30 */
+  readonly patientHeartbeatS?: number
   /** A message without an outcome becomes `unknown` after this time, sent or not. Default 10,000. */
   readonly publishTimeoutMs?: number
   /** `stop` waits this long for confirms, and as long again for the broker's goodbye. @default 2,000 */
@@ -86,6 +90,8 @@ class AmqpBroker implements RabbitBroker {
 
   constructor(options: AmqpBrokerOptions) {
     const { url, name, connectTimeoutMs = 10_000, publishTimeoutMs = 10_000 } = options
+    // RabbitMQ gives up after two silent intervals, and the last beat before a pause may be half an interval old.
+    const { patientHeartbeatS = 30 } = options
     const heartbeatS = options.heartbeatS ?? defaultHeartbeatS(url)
     const { minMs, maxMs } = options.reconnect ?? { minMs: 100, maxMs: 5_000 }
     this.#stopGraceMs = options.stopGraceMs ?? 2_000
@@ -111,7 +117,9 @@ class AmqpBroker implements RabbitBroker {
     this.#connections = new ConnectionPair({
       addresses,
       // A heartbeat in the URL is its owner's choice.
-      toleratesPauses: options.toleratesPauses === true && !/[?&]heartbeat=/.test(url),
+      patientHeartbeatS:
+        options.toleratesPauses === true && !/[?&]heartbeat=/.test(url) ? patientHeartbeatS : 0,
+      startWaitMs: options.startWaitMs,
       name,
       connectTimeoutMs,
       backoff: this.#backoff,

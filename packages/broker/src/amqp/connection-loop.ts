@@ -30,6 +30,8 @@ export interface ConnectionLoopOptions {
   readonly addressCount?: number
   readonly name: string
   readonly connectTimeoutMs: number
+  /** Takes the place of the connect timeout in the decision to give up the first connection. */
+  readonly startWaitMs?: number | undefined
   readonly backoff: RetryPolicy
   readonly logger: Logger
   readonly state: StateCell
@@ -51,6 +53,7 @@ export class ConnectionLoop {
   #running: Promise<void> | null = null
   #started: Promise<void> | null = null
   #deadline = Infinity
+  #givesUpAt: number | undefined
   #wasLetIn = false
 
   constructor(options: ConnectionLoopOptions) {
@@ -60,7 +63,9 @@ export class ConnectionLoop {
   /** Idempotent. Rejects with BROKER_UNAVAILABLE. */
   start(): Promise<void> {
     this.#started ??= new Promise((resolve, reject) => {
-      this.#deadline = performance.now() + this.#options.connectTimeoutMs * (this.#options.addressCount ?? 1)
+      const { connectTimeoutMs, addressCount = 1, startWaitMs } = this.#options
+      if (startWaitMs === undefined) this.#deadline = performance.now() + connectTimeoutMs * addressCount
+      else this.#givesUpAt = performance.now() + startWaitMs
       this.#running = this.#run(resolve, reject)
     })
     return this.#started
@@ -95,7 +100,9 @@ export class ConnectionLoop {
         if (fault === null || !(error instanceof NoAnswer)) fault = error
         const delayMs = retryDelayMs(backoff, Math.ceil(failures / addressCount), Math.random())
         const isHopeless = isPermanent(error) && failures >= addressCount
-        if (isFirst && (isHopeless || performance.now() + delayMs >= this.#deadline)) {
+        const givesUpAt =
+          this.#givesUpAt === undefined || failures < addressCount ? this.#deadline : this.#givesUpAt
+        if (isFirst && (isHopeless || performance.now() + delayMs >= givesUpAt)) {
           state.end()
           onRefused(unavailable(address, fault))
           return
@@ -125,7 +132,8 @@ export class ConnectionLoop {
       addressCount > 1 ? backoffMs({ firstMs: firstHandshakeMs, longestMs: timeoutMs }, round) : timeoutMs
     const session = await Session.open({ address, name, timeoutMs: handshakeMs, signal, logger })
     const abort = (): void => session.abort()
-    if (!this.#wasLetIn) this.#deadline = startedAt + timeoutsOfBusyBroker * connectTimeoutMs
+    if (!this.#wasLetIn && this.#givesUpAt === undefined)
+      this.#deadline = startedAt + timeoutsOfBusyBroker * connectTimeoutMs
     this.#wasLetIn = true
     // Heartbeats find a peer that falls silent meanwhile. A busy one needs patience: each new try declares everything again.
     const timeouts = address.options.heartbeat === 0 ? 1 : timeoutsOfBusyBroker

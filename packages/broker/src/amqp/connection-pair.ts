@@ -27,7 +27,8 @@ export interface ConnectionPairOptions extends Omit<
 > {
   /** At least one. */
   readonly addresses: readonly BrokerAddress[]
-  readonly toleratesPauses: boolean
+  /** The consuming connection offers RabbitMQ no shorter heartbeat than this. */
+  readonly patientHeartbeatS: number
   /** Declares what consumers and messages need. */
   readonly declare: (session: Session) => Promise<void>
   readonly consume: (session: Session) => void
@@ -35,8 +36,6 @@ export interface ConnectionPairOptions extends Omit<
 }
 
 const shortestPublishingHeartbeatS = 5
-/** RabbitMQ gives up after two silent intervals, and the last beat before a pause may be half an interval old. */
-const patientHeartbeatS = 30
 
 export class ConnectionPair {
   readonly #consuming: ConnectionLoop
@@ -45,9 +44,7 @@ export class ConnectionPair {
 
   constructor(options: ConnectionPairOptions) {
     const { name, state, declare, consume, publish, onBlocked } = options
-    const addresses = options.toleratesPauses
-      ? options.addresses.map(withPatientHeartbeat)
-      : options.addresses
+    const addresses = options.addresses.map((each) => withPatientHeartbeat(each, options.patientHeartbeatS))
     const [consuming, publishing] = [new StateCell(), new StateCell()]
     const follow = (): void => state.set(together(consuming.value, publishing.value))
     consuming.onChange(follow)
@@ -102,7 +99,7 @@ export class ConnectionPair {
 }
 
 /** Both sides share one interval, so the client must probe to notice a dead broker as soon as before. */
-function withPatientHeartbeat(address: BrokerAddress): BrokerAddress {
+function withPatientHeartbeat(address: BrokerAddress, patientHeartbeatS: number): BrokerAddress {
   const { heartbeat } = address.options
   if (heartbeat === 0 || heartbeat >= patientHeartbeatS) return address
   return { ...address, probeS: heartbeat, options: { ...address.options, heartbeat: patientHeartbeatS } }

@@ -31,7 +31,8 @@ const names = Object.keys(aliases) as (keyof TlsSettings)[]
 /** Other unknown parameters are ignored, because Celery has many that mean nothing here. */
 const looksLikeTls =
   /ssl|tls|cert|key|verif|cipher|^ca_|^ca(file|path)?$|^crl|^sni$|server_?name|hostname|^depth$|^versions$/i
-const verifying = /^(verify_peer|(cert_)?required)$/i
+/** For a client, Python's CERT_OPTIONAL means the same as CERT_REQUIRED. */
+const verifying = /^(verify_peer|(cert_)?(required|optional))$/i
 const notVerifying = /^(verify_none|(cert_)?none)$/i
 
 const invalid = (message: string): AppError => new AppError('CONFIG_INVALID', message)

@@ -114,7 +114,13 @@ export class ListReader {
     return ack.length + requeue.length + unseen.length + this.#passed.size > 0
   }
 
-  #roomOf({ room, prefetch, whenFiled, queue }: RedisConsumer): number {
+  get #sharedReserved(): number {
+    return this.consumers.reduce((sum, { countFree, reserved }) => sum + (countFree ? reserved : 0), 0)
+  }
+
+  #roomOf({ room: own, prefetch, whenFiled, queue, countFree }: RedisConsumer): number {
+    const room =
+      countFree === undefined ? own : Math.max(0, Math.min(own, countFree() - this.#sharedReserved))
     if (whenFiled !== undefined) return this.#turns.has(queue) ? 0 : Math.min(room, mostPerBatch)
     // A batch that took the whole prefetch would leave no room for the second one.
     return Math.min(room, mostPerBatch, Math.max(leastPerSplitBatch, Math.ceil(prefetch / mostTransfers)))
@@ -163,7 +169,8 @@ export class ListReader {
       ? this.consumers.filter((each) => wanting.includes(each) || (each.isActive && each.isWorkQueue))
       : wanting
     const requests = consumers.map((consumer): Request => {
-      const room = this.#roomOf(consumer)
+      // An empty queue must not use up the room that a later one needs.
+      const room = consumer.countFree && !wanting.includes(consumer) ? 0 : this.#roomOf(consumer)
       const takesTurn = room > 0 && consumer.whenFiled !== undefined
       if (takesTurn) this.#turns.set(consumer.queue, [])
       consumer.reserved += room
@@ -205,12 +212,19 @@ export class ListReader {
     for (const [at, consumer] of consumers.entries()) {
       const [hasMore, ...batches] = taken[at] as Taken
       number = this.#deliver(consumer, batches, number, now)
+      if (consumer.countFree && batches.length > 0 && !isStrict) this.#serveLast(consumer)
       if (requests[at]?.takesTurn === true) this.#awaitFiling(consumer, batches.length > 0)
       consumer.hasBacklog = hasMore === 1 && batches.length > 0
       // A queue that a strict order held back is asked again by the next poll, or along with an earlier queue.
       if (hasMore === 1) consumer.mayHaveMessages = consumer.hasBacklog || requests[at]?.room === 0
       else if (consumer.isActive && link.isOpen) this.#watch(consumer, hasMore === 2)
     }
+  }
+
+  /** Queues that share their room take turns. */
+  #serveLast(consumer: RedisConsumer): void {
+    const at = this.consumers.indexOf(consumer)
+    if (at >= 0) this.consumers.push(...this.consumers.splice(at, 1))
   }
 
   #awaitFiling(consumer: RedisConsumer, hasTurn: boolean): void {

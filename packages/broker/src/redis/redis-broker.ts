@@ -63,6 +63,8 @@ export interface RedisBrokerOptions {
   readonly writesWhenFull?: boolean
   /** The first connection may take this long. @default 10,000 */
   readonly connectTimeoutMs?: number
+  /** `start` goes on trying an unreachable server for this long. @default connectTimeoutMs */
+  readonly startWaitMs?: number
   /** A message becomes `unknown` after waiting this long for a connection. @default 10,000 */
   readonly publishTimeoutMs?: number
   /** A connection on which Redis owes a reply for this long is replaced. @default 10,000 */
@@ -127,6 +129,7 @@ class RedisBroker implements Broker {
     })
     this.#session = new RedisSession({
       ...linkOptions,
+      startWaitMs: options.startWaitMs ?? connectTimeoutMs,
       logger,
       state: this.#state,
       knownTags: () => [...consumers.reader.held],
@@ -190,7 +193,7 @@ class RedisBroker implements Broker {
       await cancel()
       throw error
     }
-    return { cancel }
+    return { cancel, wake: () => this.#consumers.reader.poll(options.queue) }
   }
 
   async declarePrivateQueue({ name, bindings, messageTtlMs }: PrivateQueueOptions): Promise<void> {

@@ -105,6 +105,10 @@ export class RedisConsumer {
     return this.#options.whenFiled
   }
 
+  get countFree(): ConsumeOptions['countFree'] {
+    return this.#options.countFree
+  }
+
   /** Broadcasts ignore reservations, which every poll of an empty list makes. */
   get takesBroadcast(): boolean {
     return this.isActive && this.#unsettled < this.prefetch

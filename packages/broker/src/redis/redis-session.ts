@@ -9,6 +9,7 @@ import { RedisLink, type LinkOptions } from './redis-link.ts'
 import { openSessionScript } from './session-scripts.ts'
 
 export interface RedisSessionOptions extends LinkOptions {
+  readonly startWaitMs: number
   readonly logger: Logger
   readonly state: StateCell
   /** The tags of the deliveries that this process holds or has yet to settle. */
@@ -52,7 +53,7 @@ export class RedisSession {
 
   async start(): Promise<void> {
     this.#options.state.set('connecting')
-    await this.#connect(performance.now() + this.#options.connectTimeoutMs)
+    await this.#connect(performance.now() + this.#options.startWaitMs)
   }
 
   /** Ends the attempts to reconnect. */

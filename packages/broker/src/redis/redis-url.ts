@@ -34,7 +34,7 @@ const queueOrders = ['round_robin', 'priority', 'sorted'] as const
 
 /** These transport options only tune Python's client. They are accepted, so that a whole configuration can be copied. */
 const pythonOnly =
-  /^(socket_\w+|unacked_(mutex|restore)_\w+|client_name|health_check_interval|max_connections|polling_interval|retry_on_timeout)$/
+  /^(socket_\w+|unacked_(mutex|restore)_\w+|client_name|health_check_interval|max_connections|min_other_sentinels|polling_interval|retry_on_timeout)$/
 
 const schemeOf = (text: string): string => /^\s*([a-z+]+):\/\//i.exec(text)?.[1]?.toLowerCase() ?? ''
 

@@ -112,11 +112,14 @@ export interface ConsumeOptions {
    * before that. Messages that are returned meanwhile, or whose connection ends, are back in their order before the turn passes.
    */
   readonly whenFiled?: () => Promise<void> | undefined
+  /** On Redis, the consumers with this option together fetch no more than it gives. Call `wake` when it has grown. */
+  readonly countFree?: (() => number) | undefined
 }
 
 export interface Consumer {
   /** Stops deliveries. Those already handed out can still be acked. Idempotent. */
   cancel(): Promise<void>
+  wake?(): void
 }
 
 export interface QueueDepth {

@@ -1,12 +1,7 @@
 /** Turns the manifest of a Celery application into the plain tasks of a worker. */
-import {
-  checkRedisQueues,
-  delayedDeliveryBinding,
-  delayedDeliveryExchange,
-  isRedisUrl,
-} from '@celeriac/broker'
+import { checkRedisQueues, isRedisUrl } from '@celeriac/broker'
 import { defined, readTask, type MessageCodec } from '@celeriac/celery'
-import { messageOf, type Declaration, type JsonValue, type QueueSpec } from '@celeriac/core'
+import { messageOf, type JsonValue } from '@celeriac/core'
 import { Celeriac, ChildPool, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
 import { tasksPerSecond, unreadBody, type AppLimits } from '@celeriac/queue/worker'
 import { stopNoticeMs, type Logger } from '@celeriac/runtime'
@@ -15,8 +10,9 @@ import type { BeatServicePlan } from './beat-service.ts'
 import { CeleryChild } from './celery-child.ts'
 import { addLimits, readableFormats } from './celery-limits.ts'
 import type { CeleryParent } from './celery-parent.ts'
+import { declareQueues, hasQuorumQueue } from './celery-queues.ts'
 import { CelerySettler } from './celery-settler.ts'
-import { refusal, type Manifest, type ManifestQueue, type ManifestTask } from './manifest.ts'
+import { refusal, type Manifest, type ManifestTask } from './manifest.ts'
 
 export interface CeleryTasks {
   readonly nodeName: string
@@ -25,6 +21,7 @@ export interface CeleryTasks {
   readonly concurrency: number
   readonly limitedQueues: readonly string[]
   readonly beat: BeatServicePlan | null
+  readonly delivery: Manifest['delivery']
   readonly plain: PlainTasksOptions
 }
 
@@ -35,13 +32,11 @@ export async function describeCeleryTasks(
   logger: Logger,
 ): Promise<CeleryTasks> {
   const manifest = await parent.manifest
-  const { broker_url: broker } = manifest
+  const { broker_url: broker, delivery } = manifest
   checkManifest(manifest, prefix)
   for (const warning of manifest.warnings) logger.warn(warning)
   const isRedis = isRedisUrl(broker)
-  const declarations = new Map(
-    manifest.queues.map((queue) => [queue.name, declareQueue(queue, isRedis, prefix)]),
-  )
+  const declarations = declareQueues(manifest.queues)
   if (isRedis) checkRedisQueues(manifest.consumed.flatMap((name) => declarations.get(name) ?? []))
   const base = await new Celeriac({
     broker,
@@ -82,6 +77,7 @@ export async function describeCeleryTasks(
     brokerUrl: broker,
     concurrency: manifest.concurrency,
     limitedQueues: manifest.limited_queues,
+    delivery,
     beat: planBeatService(manifest, limits, prefix),
     plain: {
       app: {
@@ -99,6 +95,12 @@ export async function describeCeleryTasks(
       pools: [pool],
       countsCrashes: true,
       prefetchMultiplier: manifest.prefetch_multiplier || 1_000, // Celery's 0 means no limit.
+      prefetches: delivery.prefetches,
+      cancelsOnLoss: delivery.cancels_on_connection_loss,
+      mingles: delivery.mingles,
+      heartbeatIntervalS: delivery.heartbeat_interval,
+      usesCeleryDelays: prefix !== '' && hasQuorumQueue(manifest.queues),
+      hasEnded: async (id) => (await parent.ask({ type: 'has_ended', id })) === true,
       timeLimit: manifest.time_limit,
       softTimeLimit: manifest.soft_time_limit,
       sendsEvents: manifest.sends_events,
@@ -157,27 +159,6 @@ function registerTask(described: ManifestTask): RegisteredTask {
     },
   }
   return task
-}
-
-/** The arguments are kombu's, so that Python's callers and workers can declare the queue too. */
-function declareQueue(queue: ManifestQueue, isRedis: boolean, prefix: string): Declaration {
-  const { name, bindings, arguments: given } = queue
-  const type = given['x-queue-type'] === 'quorum' ? 'quorum' : 'classic'
-  const spec: QueueSpec = { name, type, arguments: given, ...(queue.auto_delete && { isAutoDelete: true }) }
-  // With quorum queues, Python's callers delay a call themselves, under its routing key.
-  const delayed = isRedis || type !== 'quorum' ? [] : bindings.filter((each) => each.type === 'topic')
-  const delivery = { name: delayedDeliveryExchange(prefix), type: 'topic', isDurable: true } as const
-  return {
-    queues: [spec],
-    exchanges: [
-      ...bindings.map((each) => ({ name: each.exchange, type: each.type, isDurable: each.durable })),
-      ...(delayed.length > 0 ? [delivery] : []),
-    ],
-    bindings: [
-      ...bindings.map(({ exchange, key }) => ({ exchange, routingKey: key, queue: name })),
-      ...delayed.map(({ key }) => delayedDeliveryBinding(name, { prefix, routingKey: key })),
-    ],
-  }
 }
 
 /** A body that Node.js cannot read, such as a pickle, is no fault: Python gets the bytes as they came. */

@@ -59,6 +59,19 @@ const taskSchema = z.object({
   }),
 })
 
+/** Times are in seconds. A wait of null has no end. */
+const deliverySchema = z.object({
+  broker_heartbeat: z.number().nonnegative(),
+  start_wait: z.number().nullable(),
+  reconnect_wait: z.number().nullable(),
+  prefetches: z.boolean(),
+  cancels_on_connection_loss: z.boolean(),
+  soft_shutdown: z.number(),
+  soft_shutdown_on_idle: z.boolean(),
+  mingles: z.boolean(),
+  heartbeat_interval: seconds,
+})
+
 const manifestSchema = z.object({
   hostname: z.string(),
   /** It holds a password, and so does `limit_store`. */
@@ -76,6 +89,7 @@ const manifestSchema = z.object({
   accept: z.array(z.string()),
   concurrency: z.int().positive(),
   prefetch_multiplier: z.int().nonnegative(),
+  delivery: deliverySchema,
   time_limit: seconds,
   soft_time_limit: seconds,
   max_tasks: z.int().nullable(),

@@ -67,7 +67,7 @@ export class Worker {
     this.#options = options
     this.#node = node
     this.#consumers = new Consumers(this.#node, options, extensions)
-    this.#heartbeat = new Heartbeat(this.#node, this.#consumers)
+    this.#heartbeat = new Heartbeat(this.#node, this.#consumers, options.plain?.heartbeatIntervalS ?? null)
     const keys = listPauseKeys(node.worker, options.site?.host ?? hostname(), options.site?.labels)
     this.#pauses = new QueuePauses(node, this.#consumers, keys, () => this.setBlocked(this.#blockedFor))
     this.#mingle = new Mingle(this.#node)
@@ -121,7 +121,7 @@ export class Worker {
     })
     try {
       await Promise.all(this.#executors().map((executor) => executor.start()))
-      const hasPeers = await this.#mingle.hasPeers()
+      const hasPeers = this.#options.plain?.mingles !== false && (await this.#mingle.hasPeers())
       this.#stopControl = await listenToControl(
         this.#node,
         new Map([...commands, ...Object.entries(this.#options.commands ?? {})]),

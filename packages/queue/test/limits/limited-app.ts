@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { buildTopology, createMemoryBroker, createMemoryServer } from '@celeriac/broker'
 import { encodeTaskCall, newCall } from '@celeriac/celery'
-import { AppError, type TaskLimitStore } from '@celeriac/core'
+import { AppError, type Clock, type TaskLimitStore } from '@celeriac/core'
 import { createLogger, createMetrics, sleep } from '@celeriac/runtime'
 import {
   Celeriac,
@@ -46,7 +46,7 @@ export async function limitedApp(options: Partial<CeleriacOptions> = {}) {
   const logs: { readonly msg: string }[] = []
   const write = (line: string): void => void logs.push(JSON.parse(line))
 
-  const startWorker = async (concurrency = 4, served = app) => {
+  const startWorker = async (concurrency = 4, served = app, plain = {}, ownClock: Clock = clock) => {
     const [broker, metrics] = [await connect(), createMetrics({ processMetrics: false })]
     const taskApp = { ...(await served.forWorker()), backend: new MemoryBackend({ results, clock }) }
     const worker = createTaskWorker({
@@ -54,11 +54,11 @@ export async function limitedApp(options: Partial<CeleriacOptions> = {}) {
       topology,
       executors: new Map(),
       concurrency,
-      plain: { queues: ['celery'], app: taskApp },
+      plain: { queues: ['celery'], app: taskApp, ...plain },
       nodeName: `${crypto.randomUUID()}@test`,
       logger: createLogger({ service: 'worker', level: 'warn', destination: { write } }),
       metrics,
-      clock,
+      clock: ownClock,
     })
     onTestFinished(() => worker.abort())
     await worker.start()

@@ -2,6 +2,7 @@ import type { Service } from '@celeriac/runtime'
 import { brokerUrlSetting, optionalSetting } from '@celeriac/runtime/config'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import type { RunningWorker } from '@celeriac/worker/start'
+import { resolve } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { chosenBrokerUrl } from '../../broker-config.ts'
 import { printJsonLine, type AddCommands } from '../../cli.ts'
@@ -21,6 +22,7 @@ import {
   toCeleryVariables,
   withoutCeleryValues,
 } from './celery-flags.ts'
+import { CeleryService } from './celery-service.ts'
 
 /** Celery waits for running tasks without a limit, and a task that is acknowledged early cannot be handed back. */
 const warmShutdownS = 604_800
@@ -56,6 +58,7 @@ export const workerCommand: AddCommands = (program, cli) => {
     .option('--watch', 'restart when a file that the worker has loaded changes; for development')
     .action(async (flags: Flags) => {
       const app = findCeleryApp(flags)
+      const workdir = typeof flags['workdir'] === 'string' ? resolve(flags['workdir']) : null
       if (app !== null) enterDaemonSettings(flags)
       const loaded = await (app === null
         ? readWorkerSettings(flags)
@@ -89,27 +92,45 @@ export const workerCommand: AddCommands = (program, cli) => {
       // V8 would otherwise take asynchronous tasks for long-lived, and keep finished ones until a full collection.
       // A changed flag makes it reject a bundle's cached code, but a worker that imports tasks uses no bundle.
       if (config.import.length > 0) setFlagsFromString('--no-allocation-site-pretenuring')
+      const options = { logger, version: cliVersion, triesNextPorts: origins.httpPort === 'default' }
       const shutdown = new AbortController()
-      let worker: RunningWorker | null = null
-      const service: Service = {
+      const createService = (): Service & { worker: RunningWorker | null } => ({
         name: 'worker',
-        start: async () => {
-          const options = {
-            logger,
-            version: cliVersion,
+        worker: null,
+        async start() {
+          this.worker = await startDistributedWorker(config, {
+            ...options,
             onShutdown: () => shutdown.abort(),
-            triesNextPorts: origins.httpPort === 'default',
-          }
-          if (celery === null) return void (worker = await startDistributedWorker(config, options))
-          const { startCeleryWorker } = await import('@celeriac/worker/celery')
-          const drainTimeoutS = origins.drainTimeoutS === 'default' ? warmShutdownS : config.drainTimeoutS
-          const onLoss = (): void => cli.end('runFailed')
-          worker = await startCeleryWorker({ ...config, drainTimeoutS }, celery, { ...options, onLoss })
+          })
         },
-        stop: async () => worker?.stop(),
-        abort: async () => worker?.abort(),
-      }
+        stop: async () => service.worker?.stop(),
+        abort: async () => service.worker?.abort(),
+      })
+      const onLoss = (): void => cli.end('runFailed')
+      const celeryService: CeleryService | null =
+        celery &&
+        new CeleryService({
+          logger,
+          onLoss,
+          remapsTermTo: celery.env['REMAP_SIGTERM'],
+          start: async ({ isRestart, ...controls }) => {
+            const { startCeleryWorker } = await import('@celeriac/worker/celery')
+            // The folder may be a link to the current release.
+            if (isRestart && workdir !== null) process.chdir(workdir)
+            const drainTimeoutS = origins.drainTimeoutS === 'default' ? warmShutdownS : config.drainTimeoutS
+            const command = isRestart ? { ...celery, options: { ...celery.options, purge: false } } : celery
+            return startCeleryWorker({ ...config, drainTimeoutS }, command, {
+              ...options,
+              ...controls,
+              onLoss,
+              onShutdown: () => celeryService?.stopWarm(),
+              overridesHeartbeat: origins.amqpHeartbeatS !== 'default',
+            })
+          },
+        })
+      const service = celeryService ?? createService()
       const printReady = (): void => {
+        const { worker } = service
         const metrics = worker?.url ?? null
         if (flags['json'] === true)
           return printJsonLine(io, readyReport('worker', metrics, { name: worker?.nodeName ?? null }))
@@ -117,7 +138,15 @@ export const workerCommand: AddCommands = (program, cli) => {
           `worker ${worker?.nodeName ?? ''} is ready${metrics === null ? '' : `, metrics at ${metrics}/metrics`}`,
         )
       }
-      await runUntilStopped('worker', [service], logger, cli, printReady, shutdown.signal)
+      await runUntilStopped(
+        'worker',
+        [service],
+        logger,
+        cli,
+        printReady,
+        shutdown.signal,
+        celeryService?.signals,
+      )
       endSoon()
     })
 }

@@ -3,11 +3,9 @@
 import contextlib
 import json
 import math
-import ssl
 from collections.abc import Iterator
 from inspect import Parameter
 from typing import Any
-from urllib.parse import urlencode
 
 from kombu.serialization import prepare_accept_content
 from kombu.transport.base import to_rabbitmq_queue_arguments
@@ -16,32 +14,27 @@ from ..runtime.signatures import read_signature
 from . import Frame, Refusal
 from .application import list_own_commands, list_warnings
 from .beat import Beat
+from .brokers import find_backend_store, find_broker_url
+from .delivery import describe_delivery
 
-_AMQP_SCHEMES = {"amqp": "amqp", "pyamqp": "amqp", "librabbitmq": "amqp", "amqps": "amqps"}
-_REDIS_SCHEMES = ("redis", "rediss", "redis+socket", "sentinel")
-# These transport options tune only how Python publishes, where they still apply.
-_PUBLISHING_OPTIONS = ("max_retries", "interval_", "confirm_publish", "connect_retries_timeout", "retry_policy")
 _QUEUE_LIMITS = ("expires", "message_ttl", "max_length", "max_length_bytes", "max_priority")
 
 
 def describe_worker(worker: Any, beat: Beat | None) -> Frame:
     app, conf = worker.app, worker.app.conf
-    broker_url = _find_broker_url(conf)
+    broker_url = find_broker_url(conf)
     is_amqp = broker_url.startswith("amqp")
-    consumed = app.amqp.queues.consume_from
+    consumed = _find_consumed(app)
     problems = [problem for queue in consumed.values() for problem in _check_queue(queue, is_amqp)]
     if problems:
         raise Refusal(*problems)
     queues = [queue for queue in {**app.amqp.queues, **consumed}.values() if not any(_check_queue(queue, is_amqp))]
-    backend = conf.result_backend
-    # Parameters of the backend's URL are meant for Python's client.
-    has_store = is_amqp and isinstance(backend, str) and backend.startswith("redis://") and "?" not in backend
-    has_store = has_store and not conf.get("celeriac_limit_store")
+    backend = find_backend_store(app) if is_amqp and not conf.get("celeriac_limit_store") else None
     return {
         "hostname": worker.hostname,
         "broker_url": broker_url,
-        "limit_store": conf.get("celeriac_limit_store") or (backend if has_store else None),
-        "key_prefix": conf.result_backend_transport_options.get("global_keyprefix") if has_store else None,
+        "limit_store": conf.get("celeriac_limit_store") or backend,
+        "key_prefix": conf.result_backend_transport_options.get("global_keyprefix") if backend else None,
         "control_exchange": conf.control_exchange,
         "event_exchange": conf.event_exchange,
         "delay_queue_type": conf.get("broker_native_delayed_delivery_queue_type", "quorum"),
@@ -53,6 +46,7 @@ def describe_worker(worker: Any, beat: Beat | None) -> Frame:
         "accept": sorted(prepare_accept_content(conf.accept_content)),  # type: ignore[no-untyped-call]
         "concurrency": worker.concurrency,
         "prefetch_multiplier": 1 if conf.get("worker_disable_prefetch") else worker.prefetch_multiplier,
+        "delivery": describe_delivery(worker),
         "time_limit": worker.time_limit or None,
         "soft_time_limit": worker.soft_time_limit or None,
         "max_tasks": worker.max_tasks_per_child or None,
@@ -68,6 +62,11 @@ def describe_worker(worker: Any, beat: Beat | None) -> Frame:
         # These answers need the application's own objects.
         "commands": ["conf", "dump_conf", "report", *list_own_commands()],
     }
+
+
+def _find_consumed(app: Any) -> dict[str, Any]:
+    """Before Celery 5.7, a key is the name that `-Q` has given, which may be an alias."""
+    return {queue.name: queue for queue in app.amqp.queues.consume_from.values()}
 
 
 def _describe_task(task: Any, worker: Any) -> Frame:
@@ -128,44 +127,11 @@ def _list_limited_queues(app: Any) -> list[str]:
             given = {"queue": task.queue} if getattr(task, "queue", None) else {}
             routes[name] = app.amqp.router.route(given, name, (), {}, task)["queue"].name
     free = set(routes.values()) - {routes.get(name) for name in limited} if limited <= set(routes) else set()
-    return sorted({*app.amqp.queues.consume_from, *routes.values()} - free)
+    return sorted({*_find_consumed(app), *routes.values()} - free)
 
 
 def _describe_history(policy: Any) -> Frame:
     return {"sample": "all" if policy.per_second == math.inf else policy.per_second, "redact": sorted(policy.redact)}
-
-
-def _find_broker_url(conf: Any) -> str:
-    """Gives the broker in Celeriac's form, which has the transport options in the URL."""
-    given = conf.broker_read_url or "amqp://"
-    urls = [url.strip() for url in (given.split(";") if isinstance(given, str) else given)]
-    return ";".join(_add_options(url, conf) for url in urls if url)
-
-
-def _add_options(url: str, conf: Any) -> str:
-    scheme, _, rest = url.partition("://")
-    tls = conf.broker_use_ssl
-    options = {
-        name: f"CERT_{ssl.VerifyMode(value).name[5:]}"
-        if name.endswith("cert_reqs") and isinstance(value, int)
-        else value
-        for name, value in (tls if isinstance(tls, dict) else {}).items()
-    }
-    if scheme in _AMQP_SCHEMES:
-        scheme = "amqps" if tls else _AMQP_SCHEMES[scheme]
-        options["login_method"] = conf.broker_login_method
-    elif scheme in _REDIS_SCHEMES:
-        scheme = "rediss" if tls and scheme == "redis" else scheme
-        for name, value in conf.broker_transport_options.items():
-            if name == "sentinel_kwargs":
-                options.update({f"sentinel_{key}": value.get(key) for key in ("username", "password", "ssl")})
-            elif not name.startswith(_PUBLISHING_OPTIONS):
-                options[name] = ",".join(map(str, value)) if name == "priority_steps" else value
-    else:
-        # Text without a scheme may be a password.
-        raise Refusal(f"the broker {scheme if rest or '://' in url else 'URL'} is not supported; use RabbitMQ or Redis")
-    query = urlencode({name: value for name, value in options.items() if value is not None})
-    return f"{scheme}://{rest}" + (query and ("&" if "?" in rest else "?") + query)
 
 
 def _list_bindings(queue: Any) -> list[tuple[Any, str]]:

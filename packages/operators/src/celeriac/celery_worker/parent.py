@@ -22,6 +22,7 @@ from . import Frame, connect
 from .application import load_worker
 from .beat import Beat
 from .child import serve_calls
+from .delivery import has_ended
 from .manifest import describe_worker
 from .requests import Requests
 
@@ -44,6 +45,7 @@ class Parent:
             "report": Requests(self._worker).report,
             "signal": self._send_signal,
             "control": self._control,
+            "has_ended": lambda frame: has_ended(self._worker.app, frame),
             **({"fire": beat.fire} if beat else {}),
         }
 

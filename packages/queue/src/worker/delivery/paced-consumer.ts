@@ -16,6 +16,7 @@ export interface PacedConsumerOptions {
   /** The broker delivers again, here or elsewhere, what the consumer got and has not acked. */
   readonly onLost: () => void
   readonly whenFiled?: ConsumeOptions['whenFiled']
+  readonly countFree?: ConsumeOptions['countFree']
   readonly onPoison?: ConsumeOptions['onPoison']
   readonly onMissing?: ConsumeOptions['onMissing']
   readonly onTimeout?: ConsumeOptions['onTimeout']
@@ -43,6 +44,10 @@ export class PacedConsumer {
 
   get isSubscribed(): boolean {
     return this.isActive && this.#current !== null
+  }
+
+  wake(): void {
+    this.#current?.consumer.wake?.()
   }
 
   /** Lets the subscription follow the room. A cancel is on its way before this returns. Rejects as `Broker.consume` does. */
@@ -96,6 +101,7 @@ export class PacedConsumer {
         queue,
         prefetch: room.prefetch,
         ...(whenFiled && { whenFiled }),
+        countFree: this.#options.countFree,
         onPoison: this.#options.onPoison,
         onMissing: this.#options.onMissing,
         onTimeout: this.#options.onTimeout,

@@ -54,6 +54,8 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
   protected onTimeout?(queue: string, timeoutMs: number): void
   /** Gives the queue's `whenFiled`, if its order must be kept across workers. */
   protected orderIntake?(queue: string): ConsumeOptions['whenFiled']
+  /** It is set for a worker that must not fetch ahead. */
+  protected readonly countFree: ConsumeOptions['countFree']
   /** The broker is about to park a message that was delivered too often. Must not reject. */
   protected onPoison?(delivery: Delivery, error: AppError): Promise<void>
 
@@ -101,6 +103,7 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
       queue,
       room: () => (this.isTaking && this.subscriptions.get(queue) === subscription ? this.room(queue) : null),
       whenFiled: this.orderIntake?.(queue),
+      countFree: this.countFree,
       onDelivery: (delivery) => this.onDelivery(delivery),
       onPoison: async (delivery, error) => this.onPoison?.(delivery, error),
       onLost: () => this.onLost?.(queue),

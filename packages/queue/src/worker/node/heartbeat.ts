@@ -18,11 +18,14 @@ const busyIntervalS = 1
 export class Heartbeat {
   readonly #node: WorkerNode
   readonly #consumers: Consumers
+  /** With a fixed interval, news wait for the next heartbeat too. */
+  readonly #intervalS: number | null
   readonly #pace = new BeatPace()
   #stopBeating?: () => void
   #stopListening?: () => void
 
-  constructor(node: WorkerNode, consumers: Consumers) {
+  constructor(node: WorkerNode, consumers: Consumers, intervalS: number | null = null) {
+    this.#intervalS = intervalS
     this.#node = node
     this.#consumers = consumers
   }
@@ -49,8 +52,8 @@ export class Heartbeat {
   async tell(type: WorkerEvent['type'], report = this.#report()): Promise<void> {
     const { worker, topology, publisher, clock, logicalClock, version } = this.#node
     const isBusy = Boolean(report.active) || Boolean(report.leases?.length)
-    const freq = isBusy ? busyIntervalS : idleIntervalS(this.#pace.workers)
-    this.#pace.told(JSON.stringify(report), freq)
+    const freq = this.#intervalS ?? (isBusy ? busyIntervalS : idleIntervalS(this.#pace.workers))
+    this.#pace.told(this.#findNews(report), freq)
     const event = {
       type,
       hostname: worker,
@@ -72,7 +75,11 @@ export class Heartbeat {
     if (this.#node.broker.state !== 'open') return
     if (this.#pace.tick()) void this.#recount()
     const report = this.#report()
-    if (this.#pace.isDue(JSON.stringify(report))) void this.tell('worker-heartbeat', report)
+    if (this.#pace.isDue(this.#findNews(report))) void this.tell('worker-heartbeat', report)
+  }
+
+  #findNews(report: Partial<WorkerEvent>): string {
+    return this.#intervalS === null ? JSON.stringify(report) : ''
   }
 
   /** Every worker consumes the shared queue. When the broker cannot tell, the last count stands. */

@@ -46,6 +46,8 @@ export class PlainTask extends ReceivedTask {
   isParked = false
   /** Its outcome comes from another run, and may repeat secrets that its own arguments do not hold. */
   hasPrivateOutcome = false
+  /** It was ended because the broker has taken its message back, so it needs no copy. */
+  isCancelled = false
   /** A delayed copy was sent in its place. That copy can arrive before the broker has confirmed it. */
   isSentBack = false
 

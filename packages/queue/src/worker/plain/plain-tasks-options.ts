@@ -26,6 +26,18 @@ export interface PlainTasksOptions {
   readonly autoscale?: ScaleRange
   /** Deliveries held per slot and queue. @default 4 */
   readonly prefetchMultiplier?: number
+  /** Without it, a call is fetched from Redis only when a slot is free. @default true */
+  readonly prefetches?: boolean
+  /** Ends the running calls that the broker delivers again after a lost connection. @default false */
+  readonly cancelsOnLoss?: boolean
+  /** Asks the other workers for their revocations at the start. @default true */
+  readonly mingles?: boolean
+  /** Seconds between heartbeats. @default they follow the work and the size of the fleet */
+  readonly heartbeatIntervalS?: number | null
+  /** Callers delay calls in Celery's own delay queues, whatever the prefix is. @default false */
+  readonly usesCeleryDelays?: boolean
+  /** Tells whether the result backend has a call's end. With it, the early calls of killed workers are failed. */
+  readonly hasEnded?: (id: string) => Promise<boolean>
   /** Seconds, for tasks that have no limit of their own. @default none */
   readonly timeLimit?: number | null
   readonly softTimeLimit?: number | null

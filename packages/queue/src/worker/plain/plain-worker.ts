@@ -1,5 +1,5 @@
 import { decodeTaskCall, type TaskCall } from '@celeriac/celery'
-import type { AppError, Delivery, JsonObject } from '@celeriac/core'
+import type { AppError, Delivery, Instant, JsonObject } from '@celeriac/core'
 import type { Loop } from '@celeriac/runtime'
 import { Destinations } from '../../destinations.ts'
 import { DurableCalls } from '../../durable/durable-calls.ts'
@@ -33,6 +33,7 @@ import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './waiting/postponed-tasks.ts'
 import { CrashCounter, isSuspect } from './crash-counter.ts'
+import { LostCalls } from './lost-calls.ts'
 import { OverdueCalls } from './overdue-calls.ts'
 import { Quarantine } from './quarantine.ts'
 import { ReturnedCalls } from './returned-calls.ts'
@@ -93,12 +94,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     tasks: this.tasks,
     isInline: (errback) => this.tasks.find(errback.task)?.takesFailure === true,
     delays: new DelayedReturn(this.options),
-    destinations: new Destinations({
-      ...this.options,
-      prefix: this.options.topology.prefix,
-      delayQueueType: this.options.app.delayQueueType ?? 'quorum',
-      declarations: this.options.app.queueDeclarations ?? new Map(),
-    }),
+    destinations: this.#createDestinations(this.options.topology.prefix),
     endHolds: (replaced, outcome) => this.limiter?.endHolds(replaced, outcome),
     endResumedHolds: (call, end) => this.limiter?.updateResumedHolds(call, end),
     park: async (received) => this.#quarantine?.park(received),
@@ -111,6 +107,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     },
     onEnded: (received, outcome) => {
       this.ended(received)
+      this.#lostCalls?.forget(received)
       this.options.meters.finished(received, outcome)
       this.durable?.onEnded(received, outcome)
       if (outcome !== 'returned' && outcome !== 'rejected' && outcome !== 'waiting')
@@ -160,6 +157,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     this.options.app.limits &&
     this.limiter &&
     new DurableCalls(this.options.app.limits, this.limiter, this.revocations, this.#deps)
+  readonly #lostCalls: LostCalls | undefined = this.#createLostCalls()
   readonly schedules = new WorkerSchedules({ ...this.options, destinations: this.#deps.destinations })
 
   get queues(): readonly string[] {
@@ -191,7 +189,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await this.options.app.hooks?.start({ name: this.options.worker })
     await this.resize(this.concurrency)
     await this.#deps.delays.declare(this.#deps.destinations)
+    if (this.options.usesCeleryDelays === true) await this.#createDestinations('').declareDelayQueues()
     for (const queue of this.options.queues) await this.addQueue(queue)
+    this.#lostCalls?.start()
   }
 
   /** Declares the queue if it is not there, and consumes it. Rejects with BROKER_UNAVAILABLE. */
@@ -208,6 +208,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await this.#quarantine?.stop()
     await this.running.stop()
     this.overdue.stop()
+    this.#lostCalls?.stop()
     // A large backlog of expired results must not hold up the stop.
     void this.#cleanUp?.stop()
     await this.limiter?.close()
@@ -233,6 +234,38 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     if (filters.length === 0) return
     this.#filters.add(filters)
     this.revoke(({ call, queue }) => this.#isRevokedByContent(call, queue), terminate)
+  }
+
+  #createLostCalls(): LostCalls | undefined {
+    const { app, hasEnded } = this.options
+    if (hasEnded === undefined || this.limiter === undefined || app.limits?.journal.isAvailable !== true)
+      return undefined
+    return new LostCalls({
+      ...this.options,
+      hasEnded,
+      journal: app.limits.journal,
+      link: this.limiter.leaseDeps.link,
+      queues: () => this.queues,
+      fail: (delivery, startedAt) => this.#failLost(delivery, startedAt),
+      track: (work) => this.track(work),
+    })
+  }
+
+  #failLost(delivery: Delivery, startedAt: Instant): Promise<void> {
+    const call = this.read(delivery)
+    const task = this.tasks.find(call.task)
+    const lost = task === null ? this.held.holdUnrun(delivery, call) : this.held.hold(delivery, call, task)
+    this.held.withdraw(lost)
+    lost.startedAt = startedAt
+    lost.acknowledge('ack')
+    const settled = new TaskRun(lost, this.#deps).settle({ kind: 'lost', detail: 'its worker has gone' })
+    this.track(settled)
+    return settled
+  }
+
+  #createDestinations(prefix: string): Destinations {
+    const { delayQueueType = 'quorum', queueDeclarations: declarations = new Map() } = this.options.app
+    return new Destinations({ ...this.options, prefix, delayQueueType, declarations })
   }
 
   #isRevokedByContent(call: TaskCall, queue: string): boolean {
@@ -433,6 +466,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       return new TaskRun(received, this.#deps).settle({ kind: 'killed', reason: 'handed_back' })
     }
     this.overdue.noteRunning()
+    this.#lostCalls?.watch(received)
     const limits = findTimeLimits(received, this.timeLimits.get(received.name), this.options)
     const inner = this.durable?.guard(received, pool) ?? pool
     return new TaskRun(received, this.#deps).run(received.limited?.guard(inner, limits.hard) ?? inner, limits)

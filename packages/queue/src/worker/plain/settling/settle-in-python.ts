@@ -27,7 +27,7 @@ export async function settleInPython(
   const { outcome, acknowledgement } = end
   await deps.history.recordEnd(task, { outcome, acknowledgement, steps: [] }, end, run.durationMs)
   // Celery would requeue a call that rejects itself or kills its child without a pause, for ever.
-  if (acknowledgement === 'requeue' && !task.isWorkerStopping && !task.isAcknowledged)
+  if (acknowledgement === 'requeue' && !task.isWorkerStopping && !task.isAcknowledged && !task.isCancelled)
     await deps.delays.returnRejected(task)
   if (outcome === 'failed' && hasWaitedInVain(task)) await parkUnfit(task, deps)
   if (outcome === 'returned' && task.isWorkerStopping) await deps.returnUncounted(task)
@@ -53,9 +53,8 @@ async function report(
   const tell = (reason: string, detail?: string | number | null): Promise<SettledEnd> =>
     settler.report(deliveries[0], { reason, detail, ...facts })
   if (end.kind === 'refused') return tell(end.reason)
-  // The limiter fails a call whose key it cannot read, or whose lease it has lost.
-  if (end.kind === 'failed')
-    return tell(startedAt ? 'worker_lost' : 'malformed', toTaskError(end.failure.exception, null).message)
+  // The limiter fails a call whose key it cannot read.
+  if (end.kind === 'failed') return tell('malformed', toTaskError(end.failure.exception, null).message)
   if (end.kind === 'killed' && end.reason === 'time_limit') return tell(end.reason, limitS)
   if (end.kind === 'killed' && end.reason === 'terminated') return tell(startedAt ? end.reason : 'revoked')
   if (isAcknowledged || (end.kind === 'lost' && !task.isWorkerStopping))

@@ -1,6 +1,7 @@
 import type { TaskCall } from '@celeriac/celery'
 import type { ConsumeOptions, Delivery, QueueSpec } from '@celeriac/core'
 import type { Limiter } from '../../../limits/limiter.ts'
+import { StoredCall } from '../../../limits/stored-call.ts'
 import { isSharedBackend } from '../../../result/revocation-records.ts'
 import { DeliveryRenewal, isRejectedCopy } from '../../delivery/delivery-renewal.ts'
 import { markIfReturned } from '../../delivery/holding-queue.ts'
@@ -29,8 +30,8 @@ export abstract class QueueSlots<
       ...this.held
         .all()
         .filter((task) => task.isWaiting && task.queue === queue)
-        // A limited call waits here only while its store is unreachable, to keep its order.
-        .filter(({ name }) => this.options.app.limits?.has(name) !== true)
+        // A limited call that is not reserved is on its way into the store, or keeps its order while that is unreachable.
+        .filter(({ name, state }) => state === 'reserved' || this.options.app.limits?.has(name) !== true)
         // Calls from the limit store have `giveBack`, and no timeout.
         .flatMap(({ deliveries }) =>
           deliveries.some((each) => each.giveBack !== undefined) ? [] : deliveries,
@@ -62,6 +63,10 @@ export abstract class QueueSlots<
   /** The worker must not fetch ahead, and the broker's prefetch count misses some of its running calls. */
   #hasRenewed = false
   #isLimitersTurn = false
+  protected override readonly countFree =
+    this.options.prefetches === false
+      ? (): number => this.concurrency - this.executing.size - this.lent - this.held.reserved
+      : undefined
 
   get startable(): number {
     return this.limiter?.startable ?? 0
@@ -114,6 +119,12 @@ export abstract class QueueSlots<
 
   protected override onLost(queue: string): void {
     super.onLost(queue)
+    for (const task of this.options.cancelsOnLoss === true ? this.held.all('active') : []) {
+      // The broker does not hold a call from the limit store.
+      if (task.queue !== queue || task.isAcknowledged || StoredCall.of(task.deliveries[0])) continue
+      task.isCancelled = true
+      task.handBack()
+    }
     for (const delivery of this.#takeUnread(queue)) this.giveBack(delivery, true)
   }
 
@@ -184,6 +195,7 @@ export abstract class QueueSlots<
   protected override free(task: PlainTask): void {
     if (this.#capped.size > 0 && this.executing.get(task) !== undefined) this.#count(task.queue, -1)
     super.free(task)
+    if (this.countFree) for (const subscription of this.subscriptions.values()) subscription.wake()
   }
 
   /** Only a suspect of a crash takes a slot that is not free. */
