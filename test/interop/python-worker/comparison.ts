@@ -12,7 +12,9 @@ export interface Play {
   readonly broker: BrokerKind
   readonly isLong?: boolean
   readonly withDjango?: boolean
-  readonly plays?: 'recycling'
+  /** @default prefork */
+  readonly pool?: 'prefork' | 'threads' | 'gevent' | 'solo'
+  readonly plays?: 'recycling' | 'worker kills'
   readonly flags?: readonly string[]
   readonly conf?: object
   /** An environment with another Celery, which has Sentry too. */
@@ -78,8 +80,8 @@ async function drive(command: readonly string[], play: Play): Promise<Report> {
   }
 }
 
-/** Plays the same calls on Celery's prefork worker and on ours, and expects the same of both. */
-export async function compareWithPrefork(play: Play): Promise<Report> {
+/** Plays the same calls on Celery's worker and on ours, and expects the same of both. */
+export async function compareWithCelery(play: Play): Promise<Report> {
   const [theirs, ours] = [drive([play.otherPython ?? python, ...prefork], play), drive(ourWorker, play)]
   await Promise.allSettled([theirs, ours])
   expect(await ours).toEqual(await theirs)

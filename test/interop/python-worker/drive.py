@@ -11,13 +11,19 @@ import sys
 import threading
 import time
 
+import celery
 import shop
 from celery import chord, group
-from shop import FOLDER, PREFIX, SETUP, app
+from shop import FOLDER, POOL, PREFIX, SETUP, app
 
 IS_LONG = SETUP["is_long"]
 HAS_DJANGO = "DJANGO_SETTINGS_MODULE" in os.environ
 ANSWER_S = 120
+LATER_STAGES = ("after_task_publish", "task_success", "task_postrun")
+STAGES = ("task_prerun", "body", *LATER_STAGES) if IS_LONG else ("body",)
+TERMINATES = POOL in ("prefork", "gevent")
+# Celery's gevent pool has learnt to terminate in 5.5.
+CAN_COMPARE_TERMINATE = POOL != "gevent" or celery.VERSION >= (5, 5)
 events = collections.defaultdict(list)
 finished = set()
 expected = []
@@ -138,12 +144,22 @@ def play_plain_calls():
     wait_for_ends()
 
 
+def play_crowd():
+    count = 1 if POOL == "solo" else int(SETUP["flags"][1])
+    for number in range(count):
+        named(f"meet-{number}", shop.meet.s(number, count)).delay()
+    wait_for_ends()
+
+
 def play_interruptions():
-    named("~soft", shop.hang.s(True), soft_time_limit=2).delay()
-    named("~hard", shop.hang.s(), time_limit=2).delay()
-    named("~terminated", shop.hang.s()).delay()
-    wait_for_line("~terminated", "hangs")
-    app.control.revoke("~terminated", terminate=True)
+    if POOL == "prefork":
+        named("~soft", shop.hang.s(True), soft_time_limit=2).delay()
+    else:
+        named("no-soft-limit", shop.outlast.s(), soft_time_limit=0.1).delay()
+    if TERMINATES:
+        named("~hard", shop.hang.s(), time_limit=2).delay()
+    else:
+        named("no-hard-limit", shop.outlast.s(), time_limit=0.1).delay()
     # The worker has obeyed the revocation when it answers the next command.
     app.control.revoke("revoked")
     app.control.ping(limit=1, timeout=ANSWER_S)
@@ -152,13 +168,63 @@ def play_interruptions():
     wait_for_ends()
 
 
-def play_kills():
-    stages = (
-        ("task_prerun", "body", "after_task_publish", "task_success", "task_postrun")
-        if IS_LONG
-        else ("body",)
+def cancel_at(stage, terminate):
+    task_id = f"~cancel-{'terminate' if terminate else 'only'}@{stage}"
+    link = shop.quiet.si().set(task_id=f"after-{task_id.replace('@', '-')}")
+    named(task_id, shop.add_late.s(1, 2), link=link).delay()
+    wait_until((FOLDER / f"reached-{task_id}").exists, task_id)
+    app.control.revoke(task_id, terminate=terminate)
+    if terminate and TERMINATES:
+        wait_for_line(task_id, "task_revoked")
+    else:
+        # Celery's solo pool answers nothing while a call runs.
+        if POOL != "solo":
+            app.control.ping(limit=1, timeout=ANSWER_S)
+        (FOLDER / f"released-{task_id}").touch()
+        wait_for_line(task_id, "task_postrun")
+
+
+def play_cancels():
+    for stage in STAGES:
+        cancel_at(stage, terminate=False)
+        if CAN_COMPARE_TERMINATE:
+            cancel_at(stage, terminate=True)
+    wait_for_ends()
+
+
+def play_worker_kills():
+    """Without a fork, a call that kills its process takes the worker with it."""
+    global worker
+    for stage in STAGES:
+        named(f"late@{stage}", shop.add_late.s(1, 2)).delay()
+        worker.wait(ANSWER_S)
+        before = len(read_journal()[f"late@{stage}"])
+        worker = start_worker()
+        wait_until(
+            lambda: "task_postrun SUCCESS" in read_journal()[f"late@{stage}"][before:],
+            stage,
+        )
+        wait_for_idle_worker()
+
+
+def wait_for_idle_worker():
+    inspect = app.control.inspect(["shop@test"], timeout=ANSWER_S)
+    wait_until(
+        lambda: (
+            not any(inspect.reserved()["shop@test"] + inspect.active()["shop@test"])
+        ),
+        "an idle worker",
     )
-    for stage in stages:
+    return inspect
+
+
+def start_worker():
+    flags = ["-E", "-n", "shop@test", "-l", "INFO", "-P", POOL, *SETUP["flags"]]
+    return subprocess.Popen([*sys.argv[1:], *flags], stdout=sys.stderr)
+
+
+def play_kills():
+    for stage in STAGES:
         for kind, task in (("early", shop.add), ("late", shop.add_late)):
             link = shop.quiet.si().set(task_id=f"after-{kind}-{stage}")
             named(f"{kind}@{stage}", task.s(1, 2), link=link).delay()
@@ -201,6 +267,9 @@ def describe_call(task_id, journal):
         )
         for each in events[task_id]
     ]
+    # Celery's gevent pool announces a success for a call that it has terminated.
+    if POOL == "gevent" and "terminate" in task_id:
+        seen = [each for each in seen if each != "task-succeeded result=None"]
     lines = {
         "signals": order(told),
         "events": sorted(seen) if "retry" in task_id else order(seen),
@@ -219,8 +288,7 @@ listener = threading.Thread(target=capture_events, args=(is_listening,), daemon=
 listener.start()
 while not is_listening.wait(0.1):
     assert listener.is_alive()
-flags = ["-E", "-n", "shop@test", "-l", "INFO", *SETUP["flags"]]
-worker = subprocess.Popen([*sys.argv[1:], *flags], stdout=sys.stderr)
+worker = start_worker()
 try:
     wait_for_line("worker", "worker_ready")
     report = {}
@@ -229,17 +297,20 @@ try:
             "by calls": count_processes(0),
             "by memory": count_processes(300),
         }
+    elif SETUP.get("plays") == "worker kills":
+        play_worker_kills()
     else:
         play_plain_calls()
+        play_crowd()
         play_interruptions()
-        play_kills()
-    inspect = app.control.inspect(["shop@test"], timeout=ANSWER_S)
-    wait_until(
-        lambda: (
-            not any(inspect.reserved()["shop@test"] + inspect.active()["shop@test"])
-        ),
-        "an idle worker",
-    )
+        play_cancels()
+        if POOL == "prefork":
+            play_kills()
+    inspect = wait_for_idle_worker()
+    (FOLDER / "alive").unlink(missing_ok=True)
+    wait_until((FOLDER / "alive").exists, "the timer of a bootstep")
+    beats = FOLDER / "heartbeats"
+    wait_until(lambda: beats.read_text().count("shop@test") > 1, "heartbeats")
     report["registered"] = inspect.registered()
     queues = inspect.active_queues()["shop@test"]
     report["queues"] = sorted(
@@ -252,7 +323,10 @@ finally:
     exit_code = worker.wait(ANSWER_S)
 listener.join(ANSWER_S)
 journal = read_journal()
-report["worker"] = [*journal.pop("worker"), exit_code]
+report["worker"] = [*journal.pop("worker"), (FOLDER / "farewell").exists(), exit_code]
+if SETUP.get("plays") == "worker kills":
+    # Our worker outlives its Python, and Celery's loses the events that it has buffered.
+    events.clear()
 report["children"] = sorted(
     {
         ", ".join(journal.pop(key))

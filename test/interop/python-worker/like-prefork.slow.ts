@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ensureSideEnvironment } from '../../../scripts/side-environment.mjs'
-import { compareWithPrefork } from './comparison.ts'
+import { compareWithCelery } from './comparison.ts'
 
 test('a Django application on Redis ends as on prefork, also after a kill at each stage', async () => {
-  const { calls } = await compareWithPrefork({ broker: 'redis', isLong: true, withDjango: true })
+  const { calls } = await compareWithCelery({ broker: 'redis', isLong: true, withDjango: true })
   expect(calls['query']).toMatchObject({
     result: 'True',
     signals: expect.arrayContaining(['connection_created']),
@@ -13,7 +13,7 @@ test('a Django application on Redis ends as on prefork, also after a kill at eac
 }, 300_000)
 
 test('children are replaced after as many tasks and as much memory as on prefork', async () => {
-  const { processes } = await compareWithPrefork({
+  const { processes } = await compareWithCelery({
     broker: 'redis',
     plays: 'recycling',
     flags: ['-c', '1', '--max-memory-per-child', '250000'],
@@ -22,10 +22,39 @@ test('children are replaced after as many tasks and as much memory as on prefork
   expect(processes).toEqual({ 'by calls': 2, 'by memory': 4 })
 }, 300_000)
 
-test('the previous minor version of Celery ends as on prefork, and tells Sentry the same', async () => {
-  const otherPython = ensureSideEnvironment('celery56', [
-    join(import.meta.dirname, 'celery56-requirements.txt'),
-  ])
-  const { calls } = await compareWithPrefork({ broker: 'redis', otherPython })
-  expect(calls['failure']?.signals).toContain('sentry shop.fail KeyError')
-}, 600_000)
+const pools = ['prefork', 'threads', 'gevent', 'solo'] as const
+
+/** The project's own environment has the newest Celery. */
+const findPython = (version: string): { otherPython?: string } => {
+  const name = `celery${version.replace('.', '')}`
+  const requirements = join(import.meta.dirname, `${name}-requirements.txt`)
+  return version === '5.7' ? {} : { otherPython: ensureSideEnvironment(name, [requirements]) }
+}
+
+test.each(['5.4', '5.5', '5.6', '5.7'].flatMap((version) => pools.map((pool) => [version, pool] as const)))(
+  'with Celery %s, the pool %s ends each call as Celery does, also after a cancel at each stage',
+  async (version, pool) => {
+    const flags = ['-c', pool === 'prefork' ? '2' : '20']
+    const other = findPython(version)
+    const broker = ['5.4', '5.6'].includes(version) ? 'redis' : 'rabbitmq'
+    const { calls } = await compareWithCelery({ broker, pool, flags, isLong: true, ...other })
+    expect(calls['~cancel-only@body']?.state).toBe('SUCCESS')
+    if (other.otherPython) expect(calls['failure']?.signals).toContain('sentry shop.fail KeyError')
+  },
+  600_000,
+)
+
+test.each([
+  ['5.4', 'threads'],
+  ['5.5', 'solo'],
+  ['5.6', 'gevent'],
+  ['5.7', 'threads'],
+] as const)(
+  'with Celery %s, a late call outlives a kill of the pool %s at each stage',
+  async (version, pool) => {
+    const play = { broker: 'rabbitmq', plays: 'worker kills', isLong: true } as const
+    const { calls } = await compareWithCelery({ ...play, pool, ...findPython(version) })
+    expect(calls['late@body']).toMatchObject({ state: 'SUCCESS', result: '3' })
+  },
+  600_000,
+)

@@ -4,10 +4,11 @@ import json
 import os
 import signal
 import sys
+import threading
 import time
 from pathlib import Path
 
-from celery import Celery, Task, signals
+from celery import Celery, Task, bootsteps, signals
 from celery.exceptions import Ignore, Reject, SoftTimeLimitExceeded
 from celery.worker.request import Request
 from kombu import Exchange, Queue
@@ -16,6 +17,9 @@ SETUP = json.loads(os.environ["SHOP_SETUP"])
 FOLDER = Path(SETUP["folder"])
 PREFIX = SETUP["prefix"]
 IMPORTED_BY = os.getpid()
+POOL = SETUP.get("pool", "prefork")
+# Receivers add to this, and a pool that does not fork shows it to the tasks.
+prepared = []
 
 app = Celery("shop", broker=SETUP["broker"], backend=SETUP["backend"])
 app.conf.update(
@@ -61,21 +65,23 @@ def wait_for_mark(name):
         time.sleep(0.01)
 
 
-def die_once(task_id, stage):
-    """A call whose id ends in the name of a stage kills its process there."""
-    marker = FOLDER / f"died-{task_id}"
+def interrupt_once(task_id, stage):
+    """A call whose id ends in the name of a stage kills its process there, or waits there to be cancelled."""
+    marker = FOLDER / f"reached-{task_id}"
     if str(task_id).endswith(f"@{stage}") and not marker.exists():
-        marker.touch()
         # Prefork silently repeats a call if its main process has not yet heard that the child took it.
         wait_for_mark(f"accepted-{task_id}")
-        os.kill(os.getpid(), signal.SIGKILL)
+        marker.touch()
+        if "cancel" not in task_id:
+            os.kill(os.getpid(), signal.SIGKILL)
+        wait_for_mark(f"released-{task_id}")
 
 
 def listen(name, describe):
     def receive(sender=None, **fields):
         task_id, *details = describe(sender, fields)
         note(task_id, name, *details, request=fields.get("request"))
-        die_once(task_id, name)
+        interrupt_once(task_id, name)
 
     getattr(signals, name).connect(receive, weak=False)
 
@@ -108,6 +114,44 @@ for each in ("worker_shutting_down", "worker_shutdown"):
     listen(each, lambda *_: ["worker"])
 for each in ("worker_process_init", "worker_process_shutdown"):
     listen(each, lambda *_: [f"child-{os.getpid()}"])
+signals.worker_init.connect(lambda **_: prepared.append("init"), weak=False)
+if POOL != "prefork":
+    signals.worker_ready.connect(lambda **_: prepared.append("ready"), weak=False)
+
+
+@signals.heartbeat_sent.connect
+def note_heartbeat(sender, **_):
+    with open(FOLDER / "heartbeats", "a") as file:
+        file.write(f"{sender.eventer.hostname}\n")
+
+
+class Liveness(bootsteps.StartStopStep):
+    requires = {"celery.worker.components:Timer"}
+
+    def start(self, worker):
+        note("worker step", "start", worker.hostname)
+        worker.timer.call_repeatedly(0.2, (FOLDER / "alive").touch, priority=10)
+        # Celery has no hub with gevent.
+        if POOL != "gevent":
+            worker.hub.call_later(0.1, note, "hub", "fired")
+
+    def close(self, worker):
+        note("worker step", "close")
+
+    def stop(self, worker):
+        note("worker step", "stop")
+
+
+class Greeter(bootsteps.StartStopStep):
+    def start(self, consumer):
+        note("consumer step", "start", consumer.hostname)
+
+    def shutdown(self, consumer):
+        (FOLDER / "farewell").touch()
+
+
+app.steps["worker"].add(Liveness)
+app.steps["consumer"].add(Greeter)
 
 
 class NotedRequest(Request):
@@ -150,13 +194,13 @@ def task(**options):
 
 @task()
 def add(self, left, right):
-    die_once(self.request.id, "body")
+    interrupt_once(self.request.id, "body")
     return left + right
 
 
 @task(acks_late=True, reject_on_worker_lost=True)
 def add_late(self, left, right):
-    die_once(self.request.id, "body")
+    interrupt_once(self.request.id, "body")
     return left + right
 
 
@@ -178,7 +222,9 @@ def describe(self, *args):
             route,
             request.get("tenant"),
             request.hostname,
-            os.getppid() == IMPORTED_BY,
+            [os.getpid(), os.getppid()].index(IMPORTED_BY),
+            threading.current_thread() is threading.main_thread(),
+            prepared,
         ]
     ).replace(PREFIX, "")
 
@@ -221,6 +267,23 @@ def hang(self, catches=False):
         if catches:
             return "cleaned up"
         raise
+
+
+@task()
+def outlast(self):
+    time.sleep(1)
+    return "outlasted"
+
+
+@task()
+def meet(self, number, count):
+    """Ends only when so many calls run at once, and fails if its number is odd."""
+    (FOLDER / f"met-{number}").touch()
+    for other in range(count):
+        wait_for_mark(f"met-{other}")
+    if number % 2:
+        raise KeyError(self.request.id)
+    return self.request.id
 
 
 @task()
