@@ -50,7 +50,6 @@ export async function startCeleryWorker(
       throw error
     },
   )
-  parent.tell({ type: 'signal', name: 'worker_ready' })
   let isStopping = false
   void parent.ended.then((detail) => {
     if (isStopping) return
@@ -119,6 +118,7 @@ async function startConsuming(
   const { queuePrefix: prefix, autoscale } = config
   const { nodeName, brokerUrl, concurrency, limitedQueues, delivery, beat, plain } =
     await describeCeleryTasks(parent, prefix, logger)
+  await parent.ask({ type: 'start' })
   const topology = buildTopology({ prefix })
   const broker = createBroker({
     url: brokerUrl,

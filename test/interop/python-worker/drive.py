@@ -164,6 +164,8 @@ def play_interruptions():
     app.control.revoke("revoked")
     app.control.ping(limit=1, timeout=ANSWER_S)
     named("revoked", shop.add.s(1, 2)).delay()
+    named("revoked-at-start", shop.add.s(1, 2)).delay()
+    wait_for_line("revoked-at-start", "task_revoked")
     wait_for_line("revoked", "task_revoked")
     wait_for_ends()
 
@@ -226,7 +228,7 @@ def start_worker():
 def play_kills():
     for stage in STAGES:
         for kind, task in (("early", shop.add), ("late", shop.add_late)):
-            link = shop.quiet.si().set(task_id=f"after-{kind}-{stage}")
+            link = shop.quiet.si().set(task_id=f"~after-{kind}-{stage}")
             named(f"{kind}@{stage}", task.s(1, 2), link=link).delay()
     if IS_LONG:
         named("~exit", shop.give_up.s("exit")).delay()
@@ -260,13 +262,11 @@ def describe_call(task_id, journal):
         for line in told
         if line not in ("after_task_publish shop.total", "task_postrun None")
     ]
-    # Prefork shows only the name of a wrapper for the errors that it makes itself.
-    seen = [
-        re.sub(
-            r"=(ExceptionWithTraceback|WorkerLostError|TimeLimitExceeded).*", "", each
-        )
-        for each in events[task_id]
-    ]
+    # Celery shows only the name of a wrapper for the errors that it makes itself.
+    own_errors = "ExceptionWithTraceback|WorkerLostError|TimeLimitExceeded|reject "
+    seen = [re.sub(rf"=({own_errors}).*", "", each) for each in events[task_id]]
+    # Without a fork, it shows the wrapper of a retry around its cause.
+    seen = [re.sub(r"Retry\(Retry\(\.+\), (.*), .*\)", r"\1", each) for each in seen]
     # Celery's gevent pool announces a success for a call that it has terminated.
     if POOL == "gevent" and "terminate" in task_id:
         seen = [each for each in seen if each != "task-succeeded result=None"]

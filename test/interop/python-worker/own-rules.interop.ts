@@ -3,17 +3,7 @@ import { join } from 'node:path'
 import { Celeriac } from '@celeriac/tasks'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
-import { patiently, recordHistory, useProbes } from './probe-rig.ts'
-
-/** A process that nobody has reaped has no command line. */
-function isRunning(pid: string): boolean {
-  try {
-    process.kill(Number(pid), 0)
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8') !== ''
-  } catch {
-    return false
-  }
-}
+import { isRunning, patiently, recordHistory, useProbes } from './probe-rig.ts'
 
 test('a child that crashes, hangs or floods its connection costs one call, and each call is recorded once', async () => {
   const { app, names, folder, start } = await useProbes('redis')
@@ -52,7 +42,6 @@ test('a child that crashes, hangs or floods its connection costs one call, and e
   expect([...(await app.control.request('app_name', {}, { limit: 1, timeout: 120 })).values()]).toEqual([
     'shop',
   ])
-  expect(worker.output).toContain('the signal heartbeat_sent has a receiver')
   expect(worker.output).toContain('the setting worker_lost_wait has no effect')
   expect(worker.output).toContain('the option celeraic of the task misbehave has no effect')
 }, 300_000)
@@ -71,7 +60,7 @@ test('what the worker cannot do is refused at the start, by name', async () => {
   const worker = (await useProbes('redis')).launch([], { PROBES_FAULT: 'settings' })
   expect(await worker.closed).toBe(78)
   for (const name of [
-    'pool celery.concurrency.thread',
+    'pool celery.concurrency.base',
     'Audit',
     'Strategy of the task charge',
     'worker_consumer',

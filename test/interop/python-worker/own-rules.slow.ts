@@ -9,7 +9,7 @@ test.each([
   ['broker', [], 'the broker memory is not supported'],
   ['option', [], 'tasks.charge.celeriac: Unrecognized key: "tag"'],
   ['import', [], 'see the ImportError above'],
-  ['', ['-P', 'gevent'], 'the pool gevent is not supported'],
+  ['', ['-P', 'eventlet'], 'the pool celery.concurrency.eventlet.TaskPool is not supported'],
   ['', ['--python', 'no-such-python'], 'name it with --python'],
   ['', ['--import', './tasks.mjs'], '--import cannot be combined with -A'],
 ])('the start is refused with %s %j', async (fault, args, message) => {

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { buildTopology, createBroker, historyQueue } from '@celeriac/broker'
 import { decodeHistoryBatch, type HistoryRecord } from '@celeriac/contracts/messages'
 import { silentLogger } from '@celeriac/runtime'
@@ -10,6 +11,16 @@ import type { BrokerKind } from '../stock-celery.ts'
 import { openShop } from './comparison.ts'
 
 export const patiently = { timeout: 120_000, interval: 50 }
+
+/** A process that nobody has reaped has no command line. */
+export function isRunning(pid: string): boolean {
+  try {
+    process.kill(Number(pid), 0)
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8') !== ''
+  } catch {
+    return false
+  }
+}
 
 /** The application of `probes.py` on names of its own, a TypeScript caller, and a way to start workers. */
 export async function useProbes(broker: BrokerKind) {

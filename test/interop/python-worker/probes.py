@@ -8,14 +8,13 @@ import stat
 import subprocess
 import time
 
-from celery import bootsteps, chord, signals
+from celery import bootsteps, chord
 from celery.worker.control import inspect_command
 from shop import FOLDER, PREFIX, app
 
 from celeriac.history import install
 
 install(app, prefix=PREFIX, record_calls=False)
-signals.heartbeat_sent.connect(lambda **_: None, weak=False)
 
 
 @inspect_command()
@@ -75,7 +74,9 @@ def send_pickle():
 
 @app.task(name="send_chord")
 def send_chord():
-    chord([charge.s("other", "hunter22", True)])(send_pickle.si().set(task_id="unreached"))
+    chord([charge.s("other", "hunter22", True)])(
+        send_pickle.si().set(task_id="unreached")
+    )
 
 
 @app.task(name="wait_for_file", acks_late=True)
@@ -88,8 +89,10 @@ def wait_for_file():
 
 fault = os.environ.get("PROBES_FAULT")
 if fault == "settings":
-    app.steps["consumer"].add(type("Audit", (bootsteps.Step,), {}))
-    app.conf.update(worker_pool="threads", worker_consumer="shop:Consumer")
+    app.steps["consumer"].add(type("Audit", (bootsteps.ConsumerStep,), {}))
+    app.conf.update(
+        worker_pool="celery.concurrency.base:BasePool", worker_consumer="shop:Consumer"
+    )
     charge.Strategy = "shop:strategy"
 if fault == "broker":
     app.conf.broker_url = "memory://"

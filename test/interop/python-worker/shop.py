@@ -10,6 +10,7 @@ from pathlib import Path
 
 from celery import Celery, Task, bootsteps, signals
 from celery.exceptions import Ignore, Reject, SoftTimeLimitExceeded
+from celery.worker import state
 from celery.worker.request import Request
 from kombu import Exchange, Queue
 
@@ -119,6 +120,13 @@ if POOL != "prefork":
     signals.worker_ready.connect(lambda **_: prepared.append("ready"), weak=False)
 
 
+@signals.worker_ready.connect
+def restore_revocations(sender, **_):
+    queues = sorted(queue.name for queue in sender.task_consumer.queues)
+    note("consumer step", "ready", *(name.removeprefix(PREFIX) for name in queues))
+    state.revoked.add("revoked-at-start")
+
+
 @signals.heartbeat_sent.connect
 def note_heartbeat(sender, **_):
     with open(FOLDER / "heartbeats", "a") as file:
@@ -143,6 +151,8 @@ class Liveness(bootsteps.StartStopStep):
 
 
 class Greeter(bootsteps.StartStopStep):
+    requires = {"celery.worker.consumer.tasks:Tasks"}
+
     def start(self, consumer):
         note("consumer step", "start", consumer.hostname)
 

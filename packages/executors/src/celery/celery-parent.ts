@@ -52,6 +52,8 @@ export class CeleryParent {
     this.#server = server
     this.#process = child
     this.ended = ended
+    // Celery prints its stacks at this signal. Without a listener, Node.js would open its debugger.
+    process.on('SIGUSR1', () => this.isAlive && child.kill('SIGUSR1'))
     this.manifest = new Promise((resolve, reject) => this.#asked.push({ resolve, reject })).then(
       parseManifest,
     )
@@ -67,6 +69,10 @@ export class CeleryParent {
       for (const asked of this.#asked.splice(0)) asked.reject(error)
       for (const id of this.#children.keys()) this.#onExit(id, 'its parent has ended')
     })
+  }
+
+  get pid(): number {
+    return this.#process.pid ?? 0
   }
 
   get isAlive(): boolean {
@@ -91,12 +97,26 @@ export class CeleryParent {
   /** Resolves with the child's process id, or with 0 if there is none. The listener hears of its exit in either case. */
   async fork(listener: ForkListener): Promise<number> {
     const id = String(++this.#forks)
-    this.#children.set(id, listener)
+    this.listenTo(id, listener)
     try {
       return Number(await this.ask({ type: 'fork', child_id: id }))
     } catch (error) {
       this.#onExit(id, messageOf(error))
       return 0
+    }
+  }
+
+  /** The listener gets the connection with this name, and hears when the process behind it has ended. */
+  listenTo(id: string, listener: ForkListener): void {
+    this.#children.set(id, listener)
+  }
+
+  /** Kills the programs that calls have started in the process itself. */
+  killPrograms(): void {
+    try {
+      if (this.pid !== 0) process.kill(-this.pid, 'SIGKILL')
+    } catch {
+      // There are none.
     }
   }
 

@@ -9,6 +9,7 @@ import { endSchema } from './frames.ts'
 export class CelerySettler implements Settler {
   /** The latest revocation has named this signal for terminating. */
   signal = constants.signals.SIGTERM
+  revokedByApplication: ReadonlySet<string> = new Set()
   readonly accepts: Settler['accepts']
   readonly #parent: CeleryParent
   readonly #logger: Logger

@@ -2,14 +2,14 @@
 import { checkRedisQueues, isRedisUrl } from '@celeriac/broker'
 import { defined, readTask, type MessageCodec } from '@celeriac/celery'
 import { messageOf, type JsonValue } from '@celeriac/core'
-import { Celeriac, ChildPool, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
+import { Celeriac, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
 import { tasksPerSecond, unreadBody, type AppLimits } from '@celeriac/queue/worker'
-import { stopNoticeMs, type Logger } from '@celeriac/runtime'
+import type { Logger } from '@celeriac/runtime'
 import { listBeatEntries, planBeatService } from './beat-entries.ts'
 import type { BeatServicePlan } from './beat-service.ts'
-import { CeleryChild } from './celery-child.ts'
 import { addLimits, readableFormats } from './celery-limits.ts'
 import type { CeleryParent } from './celery-parent.ts'
+import { createPool } from './celery-pool.ts'
 import { declareQueues, hasQuorumQueue } from './celery-queues.ts'
 import { CelerySettler } from './celery-settler.ts'
 import { refusal, type Manifest, type ManifestTask } from './manifest.ts'
@@ -59,15 +59,7 @@ export async function describeCeleryTasks(
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
   const names = [...tasks.keys()].toSorted()
   const settler = new CelerySettler(parent, manifest.accept, logger)
-  const pool = new ChildPool({
-    isolation: 'process',
-    spawn: (listener) => new CeleryChild(parent, settler, manifest.start_timeout, listener),
-    modules: [],
-    maxTasksPerChild: manifest.max_tasks,
-    maxMemoryBytes: manifest.max_kib && manifest.max_kib * 1_024,
-    stopNoticeMs,
-    logger,
-  })
+  const pool = createPool(parent, settler, manifest, logger)
   // Nothing can start any more, so the calls that wait for a child go back to their queue.
   void parent.ended.then(() => pool.stop())
   const forward = (method: string) => (given: object) =>

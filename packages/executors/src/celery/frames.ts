@@ -1,8 +1,10 @@
 /**
  * The frames between the worker and the Python processes of a Celery application, in the runner protocol's format.
- * - The parent begins with an `answer` that holds the manifest, or with `refused`. It then answers `fork`, `report`, `signal`, `control` and `fire` in their order,
+ * - The parent begins with an `answer` that holds the manifest, or with `refused`. It then answers `start`, `fork`, `ready`, `report`, `signal`, `control` and `fire` in their order,
  *   and says `exited` when a child has gone.
  * - A child connects when it is ready, and answers each `run` with an `end`. It exits when the connection is closed.
+ * - With another pool than prefork, the parent connects a second time after `worker_ready`. There it takes many `run`s at once, and `kill` and `grow` with gevent.
+ *   It answers each call with an `end` or with `lost`, which name its `job`.
  * - The body of a message follows its frame as raw bytes.
  */
 import type { Socket } from 'node:net'
@@ -25,6 +27,11 @@ export const endSchema = z.object({
 })
 
 export const childFrameSchema = z.object({ type: z.literal('end'), end: endSchema, rss: z.number() })
+
+export const unforkedFrameSchema = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('end'), job: z.int(), end: endSchema }),
+  z.object({ type: z.literal('lost'), job: z.int(), detail: z.string() }),
+])
 
 export const parentFrameSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('refused'), problems: z.array(z.string()) }),

@@ -87,6 +87,7 @@ const manifestSchema = z.object({
   limited_queues: z.array(z.string()),
   /** Content types. */
   accept: z.array(z.string()),
+  pool: z.enum(['prefork', 'threads', 'gevent', 'solo']),
   concurrency: z.int().positive(),
   prefetch_multiplier: z.int().nonnegative(),
   delivery: deliverySchema,

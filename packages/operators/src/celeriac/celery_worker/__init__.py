@@ -21,14 +21,21 @@ def main() -> None:
     setup = json.loads(os.environ.pop("CELERIAC_CELERY_SETUP"))
     die_with_parent(setup["worker_pid"])
     # A service manager signals every process, but Node.js decides when this one ends. Programs would inherit SIG_IGN.
-    for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+    for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGUSR1):
         signal.signal(number, lambda *_: None)
-    link = connect(setup, role="parent")
+    pool = setup["options"].get("pool_cls")
     # Applications read this to learn that they run in a worker.
-    sys.argv[:] = ["celery", "-A", setup["app"], "worker"]
+    sys.argv[:] = ["celery", "-A", setup["app"], "worker", *(["-P", pool] if pool else [])]
     try:
+        from .pools import patch_for_gevent
         from .versions import check_version
 
+        try:
+            if pool == "gevent":
+                patch_for_gevent()
+        finally:
+            # A socket from before the patch would block all greenlets.
+            link = connect(setup, role="parent")
         check_version()
         from .parent import Parent
 

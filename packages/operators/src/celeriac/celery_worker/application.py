@@ -17,6 +17,8 @@ from ..history.chords import hook_failed_chords
 from ..history.policies import Policies
 from ..history.sensitive_calls import SensitiveCalls
 from . import Frame, Refusal
+from .bootsteps import list_refused_steps
+from .pools import describe_refusal, find_pool_class, name_pool
 
 # Each of these must keep its default.
 REFUSED_SETTINGS = {
@@ -44,7 +46,6 @@ IGNORED_SETTINGS = {
     "broker_connection_retry": _RECONNECTS,
     "broker_connection_max_retries": _RECONNECTS,
 }
-UNSENT_SIGNALS = ("heartbeat_sent",)
 
 
 def load_worker(setup: Frame) -> Any:
@@ -69,14 +70,14 @@ def load_worker(setup: Frame) -> Any:
             if app.IS_macOS:
                 self.macOS_proxy_detection_workaround()
 
-    options = setup["options"]
-    if options.get("pool_cls", "prefork") not in ("prefork", "processes"):
-        raise Refusal(f"the pool {options['pool_cls']} is not supported; leave out --pool")
+    # With these options, Celery's worker would build its own beat.
+    options = {name: value for name, value in setup["options"].items() if name not in ("beat", "scheduler", "schedule")}
+    options["pool"] = find_pool_class(app, options.pop("pool_cls", None), setup)
     if options.pop("disable_prefetch", False):
         app.conf.worker_disable_prefetch = True
     hostname = host_format(default_nodename(options.pop("hostname", None)))
     try:
-        worker = Worker(hostname=hostname, use_eventloop=False, quiet=True, **options)
+        worker = Worker(hostname=hostname, use_eventloop=True, quiet=True, **options)
     except (ImproperlyConfigured, SecurityError) as error:
         raise Refusal(" ".join(str(error).split())) from error
     worker.on_start()
@@ -99,10 +100,9 @@ def _prepare_history(app: Any) -> Policies:
 
 def _find_problems(worker: Any) -> Iterator[str]:
     app = worker.app
-    if worker.pool_cls.__module__ != "celery.concurrency.prefork":
-        yield f"the pool {qualname(worker.pool_cls)} is not supported; remove worker_pool"
-    for step in sorted(map(qualname, app.steps["worker"] | app.steps["consumer"])):
-        yield f"the bootstep {step} cannot run; move its work to a receiver of worker_ready"
+    if name_pool(worker.pool_cls) is None:
+        yield describe_refusal(qualname(worker.pool_cls))
+    yield from list_refused_steps(app)
     for name, task in sorted(app.tasks.items()):
         if task.Strategy != "celery.worker.strategy:default":
             yield f"the Strategy of the task {name} is not supported; use a Request class"
@@ -119,9 +119,8 @@ def list_own_commands() -> list[str]:
 def list_warnings(app: Any, options: Frame) -> Iterator[str]:
     for name in list_own_commands():
         yield f"the control command {name} can use state.app, but state.consumer does not run in this worker"
-    for name in ("mingle", "heartbeat"):
-        if options.get(f"without_{name}"):
-            yield f"--without-{name} has no effect on this worker"
+    if options.get("without_mingle"):
+        yield "--without-mingle has no effect on this worker"
     for name, advice in _list_changed(app, IGNORED_SETTINGS):
         yield f"the setting {name} has no effect on this worker: {advice}"
     for name, task in sorted(app.tasks.items()):
@@ -129,9 +128,6 @@ def list_warnings(app: Any, options: Frame) -> Iterator[str]:
         for key in (key for key, value in vars(type(task)).items() if isinstance(value, dict) and key != "celeriac"):
             if key in ("concurrency", "rate") or get_close_matches(key, ["celeriac"], cutoff=0.8):
                 yield f"the option {key} of the task {name} has no effect; limits belong in celeriac={{...}}"
-    for name in UNSENT_SIGNALS:
-        if getattr(signals, name).receivers:
-            yield f"the signal {name} has a receiver, but this worker never sends it"
 
 
 def _list_changed(app: Any, settings: dict[str, str]) -> Iterator[tuple[str, str]]:

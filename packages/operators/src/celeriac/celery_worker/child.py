@@ -20,14 +20,14 @@ logger = logging.getLogger("celery.worker")
 
 
 def serve_calls(worker: Any, connect: Callable[[], Connection]) -> None:
-    # A hard time limit then also ends the programs that the task has started.
+    # A time limit or a revocation then also ends the programs that the task has started.
     os.setpgid(0, 0)
     process_initializer(worker.app, worker.hostname)
     requests = Requests(worker)
 
     def on_soft_limit(*_: object) -> None:
         # The signal may arrive just after the task has returned.
-        if requests.pool.is_running:
+        if requests.is_tracing:
             raise SoftTimeLimitExceeded
 
     reset_signals(full=True)

@@ -28,10 +28,14 @@ def capture_error(error: Exception) -> Any:
 
 
 class Ending:
+    """It is also the event dispatcher of its request. Node.js publishes the events, if they are turned on."""
+
+    enabled = True
     acknowledgement: str | None = None
     request: Any = None
     error: Any = None  # billiard's ExceptionInfo
     result: str | None = None  # Celery's repr of it
+    time_limit: float | None = None  # Only with gevent; Node.js keeps the timers of prefork.
 
     def __init__(self, policies: Policies, *, is_unread: bool) -> None:
         """With `is_unread`, Node.js cannot read the body, and so cannot show the arguments."""
@@ -46,7 +50,7 @@ class Ending:
         self.error = capture_error(error)
         return self.error
 
-    def add_event(self, kind: str, fields: Frame) -> None:
+    def send(self, kind: str, /, **fields: Any) -> None:
         # Node.js has sent this one when the call began.
         if kind != "task-started":
             plain = {name: _to_json(value) for name, value in fields.items() if name != "uuid"}

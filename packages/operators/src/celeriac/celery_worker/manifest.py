@@ -16,6 +16,7 @@ from .application import list_own_commands, list_warnings
 from .beat import Beat
 from .brokers import find_backend_store, find_broker_url
 from .delivery import describe_delivery
+from .pools import name_pool
 
 _QUEUE_LIMITS = ("expires", "message_ttl", "max_length", "max_length_bytes", "max_priority")
 
@@ -44,7 +45,8 @@ def describe_worker(worker: Any, beat: Beat | None) -> Frame:
         # This comes later, because routing adds missing queues to the application's.
         "limited_queues": _list_limited_queues(app),
         "accept": sorted(prepare_accept_content(conf.accept_content)),  # type: ignore[no-untyped-call]
-        "concurrency": worker.concurrency,
+        "pool": name_pool(worker.pool_cls),
+        "concurrency": worker.pool.limit,
         "prefetch_multiplier": 1 if conf.get("worker_disable_prefetch") else worker.prefetch_multiplier,
         "delivery": describe_delivery(worker),
         "time_limit": worker.time_limit or None,

@@ -1,9 +1,12 @@
 """Gives a message to the task's own `Request`, and notes what that tells the broker and the monitors."""
 
+import contextlib
 import logging
 import os
+import signal
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
+from contextvars import ContextVar
 from typing import Any
 
 from billiard.einfo import ExceptionInfo
@@ -20,8 +23,12 @@ from kombu.serialization import prepare_accept_content
 
 from . import Frame
 from .endings import Ending, capture_error, unwrap_error
+from .pools import name_pool
 
 logger = logging.getLogger("celery.worker.strategy")
+
+# Each thread and greenlet has its own value, so calls that run side by side never share an ending.
+_current: ContextVar[Ending | None] = ContextVar("ending", default=None)
 
 
 class Delivered(Message):
@@ -36,48 +43,98 @@ class Delivered(Message):
         self.ending.acknowledgement = "requeue" if requeue else "reject"
 
 
-class InPlacePool:
-    """Stands for Celery's pool, and runs the tracer in this process."""
-
-    is_running = False
-    ending: Ending
-
-    def apply_async(self, target: Callable[..., Any], args: tuple[Any, ...], **options: Any) -> None:
-        options["accept_callback"](os.getpid(), time.monotonic())
-        try:
-            self.is_running = True
-            try:
-                failed, value, seconds = target(*args)
-            finally:
-                self.is_running = False
-        except Exception:
-            self.ending.error = unwrap_error(ExceptionInfo())
-            options["error_callback"](self.ending.error)
-            return
-        if failed:
-            self.ending.error = unwrap_error(value)
-        else:
-            self.ending.result = value
-        options["callback"]((failed, value, seconds))
-
-    def terminate_job(self, *_: object) -> None:
-        """Node.js has ended the child already."""
-
-
-class Requests:
-    """It is also the event dispatcher of its requests. Node.js publishes the events, if they are turned on."""
+class ConsumerEvents:
+    """Stands for the consumer's event dispatcher. Events outside of a call, such as heartbeats, come from Node.js."""
 
     enabled = True
 
+    def __init__(self, hostname: str) -> None:
+        self.hostname = hostname
+        self.on_enabled: set[object] = set()
+        self.on_disabled: set[object] = set()
+
+    def send(self, type: str, **fields: Any) -> None:
+        if (ending := _current.get()) is not None:
+            ending.send(type, **fields)
+
+
+class InPlacePool:
+    """Stands for Celery's pool, and runs the tracer in the current thread or greenlet."""
+
+    is_tracing = False
+
+    def apply_async(self, target: Callable[..., Any], args: tuple[Any, ...], **options: Any) -> None:
+        ending = _current.get()
+        assert ending is not None
+        options["accept_callback"](os.getpid(), time.monotonic())
+        try:
+            self.is_tracing = True
+            try:
+                failed, value, seconds = _limit_time(ending.time_limit, target, args)
+            finally:
+                self.is_tracing = False
+        except _TimedOut:
+            ending.refuse("time_limit", TimeLimitExceeded(ending.time_limit))
+            options["timeout_callback"](False, ending.time_limit)
+            # Before 5.7, Celery may leave the message for the end of its connection to return.
+            ending.acknowledgement = ending.acknowledgement or "requeue"
+            return
+        except Exception:
+            ending.error = unwrap_error(ExceptionInfo())
+            options["error_callback"](ending.error)
+            return
+        if failed:
+            ending.error = unwrap_error(value)
+        else:
+            ending.result = value
+        options["callback"]((failed, value, seconds))
+
+    def terminate_job(self, *_: object) -> None:
+        """Node.js interrupts the call."""
+
+
+class _TimedOut(Exception):
+    pass
+
+
+def _limit_time(seconds: float | None, target: Callable[..., Any], args: tuple[Any, ...]) -> Any:
+    """Only a greenlet gets a limit. The task sees gevent's `Timeout`, as in Celery's pool."""
+    if seconds is None:
+        return target(*args)
+    from gevent import Timeout
+
+    try:
+        with Timeout(seconds) as limit:
+            return target(*args)
+    except Timeout as error:
+        if error is limit:
+            raise _TimedOut from None
+        raise
+
+
+@contextlib.contextmanager
+def forget_revocations(ids: Iterable[str]) -> Iterator[None]:
+    """Node.js remembers revocations, and knows when they end. Only those that the application has added stay here."""
+    new = [each for each in ids if each not in state.revoked]
+    try:
+        yield
+    finally:
+        for each in new:
+            state.revoked.discard(each)
+
+
+class Requests:
     def __init__(self, worker: Any) -> None:
-        self.pool = InPlacePool()
+        self._pool = InPlacePool()
         self._worker = worker
         self._accept = prepare_accept_content(worker.app.conf.accept_content)  # type: ignore[no-untyped-call]
         self._classes: dict[str, Any] = {}
-        worker.consumer.event_dispatcher = self
+        self._events = worker.consumer.event_dispatcher = ConsumerEvents(worker.hostname)
 
-    def send(self, type: str, **fields: Any) -> None:
-        self.pool.ending.add_event(type, fields)
+    @property
+    def is_tracing(self) -> bool:
+        """Holds only for a process that runs one call at a time."""
+        return self._pool.is_tracing
 
     def run(self, frame: Frame) -> Frame:
         return self._handle(frame, self._execute, "ack")
@@ -86,19 +143,26 @@ class Requests:
         """Tells the backend, the errbacks and the chord of a call that cannot. If that fails, another worker tries."""
         return self._handle(frame, self._tell, "requeue")
 
-    def _handle(self, frame: Frame, act: Callable[[Any, Frame], None], after_fault: str) -> Frame:
-        ending = self.pool.ending = Ending(self._worker.celeriac_policies, is_unread=frame.get("isUnread", False))
+    def _handle(self, frame: Frame, act: Callable[[Ending, Frame], None], after_fault: str) -> Frame:
+        ending = Ending(self._worker.celeriac_policies, is_unread=frame.get("isUnread", False))
+        ending.time_limit = frame.get("timeLimit")
         message = Delivered(frame["raw"], **frame["message"], accept=self._accept)  # type: ignore[no-untyped-call]
         message.ending = ending
+        token = _current.set(ending)
         try:
             ending.request = self._read(message, ending)
             if ending.request is not None:
-                act(ending.request, frame)
+                act(ending, frame)
         except Exception:
             logger.exception("The end of task %s was not handled", message.headers.get("id"))
             ending.acknowledgement = ending.acknowledgement or after_fault
             if ending.error is None and ending.result is None:
                 ending.error = unwrap_error(ExceptionInfo())
+        finally:
+            _current.reset(token)
+            # Celery would list a call that was interrupted as active for ever.
+            if ending.request in state.active_requests:
+                state.task_ready(ending.request)
         return ending.describe()
 
     def _read(self, message: Delivered, ending: Ending) -> Any:
@@ -122,7 +186,7 @@ class Requests:
                 on_reject=message.reject_log_error,
                 app=app,
                 hostname=self._worker.hostname,
-                eventer=self,
+                eventer=ending,
                 task=app.tasks[name],
                 body=body,
                 headers=headers,
@@ -133,30 +197,34 @@ class Requests:
             ending.refuse("malformed", error)
             if isinstance(error, DecodeError):
                 # Monitors have heard of its start.
-                ending.add_event("task-rejected", {"requeue": False})
+                ending.send("task-rejected", requeue=False)
                 return consumer.on_decode_error(message, error)
             return consumer.on_invalid_task(message.body, message, error)
 
     def _find_class(self, name: str, task: Any) -> Any:
         if name not in self._classes:
             base, worker = symbol_by_name(task.Request), self._worker
-            self._classes[name] = create_request_cls(base, task, self.pool, worker.hostname, self, app=worker.app)
+            self._classes[name] = create_request_cls(
+                base, task, self._pool, worker.hostname, self._events, app=worker.app
+            )
         return self._classes[name]
 
-    def _execute(self, request: Any, _frame: Frame) -> None:
+    def _execute(self, ending: Ending, _frame: Frame) -> None:
+        request = ending.request
         if logger.isEnabledFor(logging.INFO):
             shown = {"args": request.argsrepr, "kwargs": request.kwargsrepr}
             context = {"id": request.id, "name": request.name, "eta": request.eta, **shown}
             logger.info(trace.LOG_RECEIVED, context, extra={"data": context})
         signals.task_received.send(sender=self._worker.consumer, request=request)
-        try:
-            request.execute_using_pool(self.pool)
-        except TaskRevokedError:
-            self.pool.ending.refuse("expired", TaskRevokedError("expired"))
-            state.revoked.discard(request.id)
+        with forget_revocations([request.id]):
+            reason = "revoked" if request.id in state.revoked else "expired"
+            try:
+                request.execute_using_pool(self._pool)
+            except TaskRevokedError:
+                ending.refuse(reason, TaskRevokedError(reason))
 
-    def _tell(self, request: Any, frame: Frame) -> None:
-        ending, reason, detail = self.pool.ending, frame["reason"], frame.get("detail")
+    def _tell(self, ending: Ending, frame: Frame) -> None:
+        request, reason, detail = ending.request, frame["reason"], frame.get("detail")
         request.acknowledged = frame.get("isAcknowledged", False)
         if frame.get("startedAt"):
             request.time_start, request.worker_pid = frame["startedAt"] / 1_000, frame["pid"]
@@ -164,15 +232,15 @@ class Requests:
             request.on_timeout(True, detail)
         elif reason == "terminated":
             ending.refuse(reason, TaskRevokedError(reason))
-            request.terminate(self.pool, frame["signal"])
-            request.on_failure(capture_error(Terminated(frame["signal"])))
+            request.terminate(self._pool, frame["signal"])
+            # Celery adds this when the signal has ended a child. SIGUSR1 only raises an error in the task.
+            if name_pool(self._worker.pool_cls) == "prefork" and frame["signal"] != signal.SIGUSR1:
+                request.on_failure(capture_error(Terminated(frame["signal"])))
         elif reason in ("revoked", "expired"):
             ending.refuse(reason, TaskRevokedError(reason))
-            state.revoked.add(request.id)
-            try:
+            with forget_revocations([request.id]):
+                state.revoked.add(request.id)
                 request.revoked()
-            finally:
-                state.revoked.discard(request.id)
         else:
             # A WorkerLostError could ask for the message again, even if it is being parked.
             lost = WorkerLostError(f"Worker exited prematurely: {detail}.")

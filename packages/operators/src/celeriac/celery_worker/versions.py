@@ -13,6 +13,10 @@ OLDEST, NEWEST_TESTED = (5, 4), (5, 7)
 # The private names of Celery that this package uses. A function is listed with the parameters that it is given.
 PRIVATE_NAMES: dict[str, str | None] = {
     "celery.app.trace:LOG_RECEIVED": None,
+    "celery.app.amqp:AMQP._producer_pool": None,
+    "celery.app.base:Celery._pool": None,
+    "celery.app.trace:build_tracer": "name task loader hostname app",
+    "celery.apps.worker:install_cry_handler": "",
     "celery.apps.worker:Worker.install_platform_tweaks": "self worker",
     "celery.apps.worker:Worker.on_close": "self",
     "celery.apps.worker:Worker.on_consumer_ready": "self consumer",
@@ -29,13 +33,16 @@ PRIVATE_NAMES: dict[str, str | None] = {
     "celery.worker.consumer:Consumer.on_invalid_task": "self body message exc",
     "celery.worker.consumer:Consumer.on_unknown_task": "self body message exc",
     "celery.worker.control:Panel.data": None,
+    "celery.worker.heartbeat:Heart": "timer eventer interval",
     "celery.worker.request:Request.execute_using_pool": "self pool",
     "celery.worker.request:Request.on_failure": "self exc_info",
     "celery.worker.request:Request.on_timeout": "self soft timeout",
     "celery.worker.request:Request.revoked": "self",
     "celery.worker.request:Request.terminate": "self pool signal",
     "celery.worker.request:create_request_cls": "base task pool hostname eventer app",
+    "celery.worker.state:active_requests": None,
     "celery.worker.state:revoked": None,
+    "celery.worker.state:task_ready": "request",
     "celery.worker.strategy:hybrid_to_proto2": "message body",
     "celery.worker.strategy:proto1_to_proto2": "message body",
 }

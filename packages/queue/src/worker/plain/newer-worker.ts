@@ -40,8 +40,11 @@ function findStart({ call, deliveries }: PlainTask): Instant | null {
   return StoredCall.of(deliveries[0])?.note.unfitSince ?? null
 }
 
-export const mayStillWait = (task: PlainTask, { app, clock }: StepDeps): boolean =>
-  clock.now() < (findStart(task) ?? clock.now()) + findNewerWorkerWaitMs(app)
+/** The clock is read once, or a tick between two readings would turn a wait of 0 into a wait. */
+export function mayStillWait(task: PlainTask, { app, clock }: StepDeps): boolean {
+  const now = clock.now()
+  return now < (findStart(task) ?? now) + findNewerWorkerWaitMs(app)
+}
 
 /** Tells whether the call goes back to its queue instead of ending in this way. */
 export const willWait = async (task: PlainTask, end: TaskEnd, deps: StepDeps): Promise<boolean> =>

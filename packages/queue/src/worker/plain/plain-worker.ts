@@ -269,6 +269,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   #isRevokedByContent(call: TaskCall, queue: string): boolean {
+    if (this.options.app.settler?.revokedByApplication.has(call.id) === true) return true
     return this.stamps.has(call) || this.#filters.covers(call, queue, this.#findTags)
   }
 

@@ -132,6 +132,7 @@ export class TaskRun implements JobHost {
       request: received.request(),
       delivery: received.deliveries[0],
       host: this,
+      timeLimit: limits.hard,
       onStarted,
     }
     const running =

@@ -226,14 +226,14 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
       clock.after(stopNoticeMs, lose)
     else lose()
     if (!slot.isReady && !this.isStopped)
-      this.#onStartFailed('a child of the pool ended at its start', { detail })
+      this.#onStartFailed('a child of the pool ended at its start', { detail }, slot.child.wasSlow)
     this.onGone(slot)
   }
 
-  #onStartFailed(message: string, details: Readonly<Record<string, string>>): void {
+  #onStartFailed(message: string, details: Readonly<Record<string, string>>, mayPass = false): void {
     this.failedStarts += 1
     this.#options.logger.error(details, message)
-    this.#started?.reject(new AppError('EXECUTOR_UNAVAILABLE', message, { details }))
+    if (!mayPass) this.#started?.reject(new AppError('EXECUTOR_UNAVAILABLE', message, { details }))
   }
 }
 

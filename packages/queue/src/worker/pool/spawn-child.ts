@@ -10,6 +10,8 @@ import type { Job, KillReason } from './task-pool.ts'
 /** One child that runs handlers: a process or a thread. */
 export interface Child {
   readonly pid: number
+  /** It was killed because it took too long to start, so another one may succeed. */
+  readonly wasSlow?: boolean
   send(frame: string): void
   /** At once, whatever it does. */
   kill(reason?: KillReason): void

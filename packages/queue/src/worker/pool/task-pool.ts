@@ -22,6 +22,8 @@ export interface Job {
   /** A pool that runs Python tasks passes the message on as it came. */
   readonly delivery: Delivery
   readonly host: JobHost
+  /** The hard limit in seconds, for a pool that keeps the timer itself. */
+  readonly timeLimit?: number | null
   /** The span of the task. A child of the pool makes it the parent of the handler's spans. */
   readonly trace?: TraceContext | undefined
   /** The handler begins, in the process of this id; a job may have waited for a child before. */

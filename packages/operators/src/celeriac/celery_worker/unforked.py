@@ -1,0 +1,78 @@
+"""Runs calls in the process that imported the application, as Celery's pools threads, gevent and solo do."""
+
+import contextlib
+import logging
+import threading
+from collections.abc import Callable
+from typing import Any
+
+from celery.app.trace import build_tracer
+from celery.exceptions import WorkerShutdown, WorkerTerminate
+
+from ..runtime.frames import Connection
+from . import Frame
+from .requests import Requests
+
+logger = logging.getLogger("celery.worker")
+
+
+class UnforkedCalls:
+    def __init__(self, worker: Any, requests: Requests, stop_worker: Callable[[], None]) -> None:
+        self._worker = worker
+        self._requests = requests
+        self._stop_worker = stop_worker
+        self._sending = threading.Lock()
+        # With gevent, the greenlet of each call.
+        self._running: dict[int, Any] = {}
+
+    @property
+    def is_busy(self) -> bool:
+        return bool(self._running)
+
+    def serve(self, link: Connection) -> None:
+        """Gives each call to the pool, until Node.js closes the connection."""
+        app, pool = self._worker.app, self._worker.pool
+        for name, task in app.tasks.items():
+            task.__trace__ = build_tracer(name, task, app.loader, self._worker.hostname, app=app)
+        pool.start()
+        with contextlib.suppress(ConnectionError):
+            while (frame := link.receive()) is not None:
+                if frame["type"] == "run":
+                    # The pool's own timeout would also cover the sending of the end.
+                    pool.apply_async(self._run, (link, frame), callback=lambda _: None, timeout=0)
+                elif frame["type"] == "grow":
+                    pool.grow(frame["by"])
+                else:
+                    self._kill(frame["job"])
+
+    def _run(self, link: Connection, frame: Frame) -> None:
+        job = frame["job"]
+        try:
+            self._running[job] = _find_greenlet() if self._worker.pool.is_green else None
+            try:
+                kind, fields = "end", {"end": self._requests.run(frame)}
+            finally:
+                del self._running[job]
+        except BaseException as error:
+            # The task has called `sys.exit`, or its greenlet was killed. Other calls go on.
+            kind, fields = "lost", {"detail": type(error).__name__}
+            if isinstance(error, (WorkerShutdown, WorkerTerminate)):
+                self._stop_worker()
+        with self._sending, contextlib.suppress(ConnectionError):
+            link.send(kind, job=job, **fields)
+
+    def _kill(self, job: int) -> None:
+        from gevent import get_hub
+
+        def throw() -> None:
+            # The call may have ended by now, and the sending of its end must not be interrupted.
+            if job in self._running:
+                self._running[job].throw()
+
+        get_hub().loop.run_callback(throw)
+
+
+def _find_greenlet() -> Any:
+    from gevent import getcurrent
+
+    return getcurrent()
