@@ -1,22 +1,25 @@
-// Builds the wheel `celeriac-celery`: the plugins for Python Celery applications, and the command with `worker -A`. It needs no library but Celery.
-import { existsSync, readFileSync } from 'node:fs'
-import { join, posix } from 'node:path'
+// Builds the wheel `celeriac-celery`: the command with `worker -A`, the plugins for Celery, and the SDK's client. It needs no library but Celery.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { root } from './install.mjs'
-import { readPlatform, readProjectTable, zipWheel } from './wheel.mjs'
+import { listFiles, readPlatform, readProjectTable, zipWheel } from './wheel.mjs'
 
-const source = join(root, 'packages/operators/src/celeriac')
-const plugins = ['errbacks', 'history', 'signing']
-const folder = '_celeriac_celery'
+const source = 'packages/operators/src/celeriac'
 const platform = '_celeriac_celery_platform'
 
-const entry = `"""Celeriac's plugins for Celery: ${plugins.join(', ')}.
+const entry = `"""Loads the package from the command's own copy, which the tasks of its worker import too.
 
 This wheel shares only the command with the full one. Python prefers the full package to this module.
 """
 
 import os
+import sys
+from importlib.util import module_from_spec, spec_from_file_location
 
-__path__ = [os.path.join(os.path.dirname(__file__), "${folder}")]
+path = os.path.join(os.path.dirname(__file__), *"${platform}/${source}/__init__.py".split("/"))
+spec = spec_from_file_location(__name__, path)
+sys.modules[__name__] = module_from_spec(spec)
+spec.loader.exec_module(sys.modules[__name__])
 `
 
 const command = `"""Both wheels write the command. Whichever was installed last, it starts the full one if that is there."""
@@ -33,24 +36,14 @@ def main() -> None:
 /**
  * @param {{ version: string, license: string }} manifest
  * @param {string} destination
- * @param {string} [directory] the files of the full npm package; without them, the wheel has only the plugins
+ * @param {string} [directory] the files of the full npm package; without them, the wheel has only the Python package
  */
 export function writeCeleryWheel({ version, license }, destination, directory) {
   const files = new Map([['celeriac.py', Buffer.from(entry)]])
-  /** Adds a module, its package, and all that it imports. @param {string} module */
-  const add = (module) => {
-    const path = [`${module}.py`, `${module}/__init__.py`].find((each) => existsSync(join(source, each)))
-    if (path === undefined) throw new Error(`the plugins import ${module}, which does not exist`)
-    if (module === '.' || files.has(`${folder}/${path}`)) return
-    const bytes = readFileSync(join(source, path))
-    files.set(`${folder}/${path}`, bytes)
-    add(posix.dirname(module))
-    for (const [, dots, name] of bytes.toString().matchAll(/^ *from \.(\.*)([\w.]*) import/gm))
-      add(posix.join(posix.dirname(path), ...Array(dots.length).fill('..'), ...name.split('.')))
-  }
-  for (const plugin of plugins) add(plugin)
-  if (directory !== undefined)
-    for (const [path, bytes] of readPlatform(directory, platform)) files.set(path, bytes)
+  if (directory === undefined)
+    for (const name of listFiles(join(root, source)))
+      files.set(`${platform}/${source}/${name}`, readFileSync(join(root, source, name)))
+  else for (const [path, bytes] of readPlatform(directory, platform)) files.set(path, bytes)
   files.set(`${platform}/__init__.py`, Buffer.from(command))
   files.delete(`${platform}/install.py`)
   const project = readProjectTable('project')
@@ -58,7 +51,7 @@ export function writeCeleryWheel({ version, license }, destination, directory) {
     'Metadata-Version: 2.1',
     'Name: celeriac-celery',
     `Version: ${version}`,
-    "Summary: Celeriac's worker and plugins for Celery: task history, error callbacks and signing",
+    "Summary: Celeriac's worker, plugins and client for Celery applications",
     `License: ${license}`,
     `Requires-Python: ${project['requires-python']}`,
     `Requires-Dist: ${project.dependencies.find((each) => each.startsWith('celery'))}`,

@@ -79,7 +79,7 @@ export function zipWheel(stem, files, metadata, destination) {
   return { file, size: zipped.length, unpackedSize, entryCount: files.size }
 }
 
-function listFiles(folder) {
+export function listFiles(folder) {
   return readdirSync(folder, { withFileTypes: true })
     .filter(({ name }) => name !== 'node_modules' && name !== '__pycache__')
     .flatMap((entry) =>

@@ -29,6 +29,7 @@ afterAll(() => projects.remove())
 const shop = `
 import os, sys
 from celery import Celery
+from celeriac import Client
 from celeriac.history import install
 app = Celery("shop", broker=os.environ["SHOP_BROKER"], backend="file://results")
 app.conf.beat_schedule = {"often": {"task": "shop.greet", "schedule": 1, "args": ["acme"]}}
@@ -66,6 +67,7 @@ async function expectWorker(): Promise<void> {
 test('the light wheel runs Celery tasks without the scientific stack, and yields to the full wheel', async () => {
   await run('pip', 'install', '--no-compile', wheels.lightWheel, 'celery[redis]')
   expect(await run('pip', 'freeze')).not.toMatch(/scikit|duckdb|pyarrow|numpy|pandas/i)
+  await run('python', '-c', 'from celeriac import Client; Client()')
   await expectWorker()
   await run('pip', 'install', '--no-compile', wheels.wheel)
   await run('pip', 'install', '--no-compile', '--force-reinstall', '--no-deps', wheels.lightWheel)

@@ -12,17 +12,27 @@ const program = `
 import celery, celeriac.errbacks, celeriac.history, celeriac.signing
 from importlib.metadata import requires
 celeriac.history.install(celery.Celery(broker="memory://"))
-print(celeriac.history.__file__.split("/")[-3], *requires("celeriac-celery"))
+print("_celeriac_celery_platform" in celeriac.history.__file__, *requires("celeriac-celery"))
+`
+const client = `
+import celeriac
+for name in celeriac.__all__:
+    getattr(celeriac, name)
+try:
+    celeriac.Client("http://127.0.0.1:1").model("price").predict({"size": 1})
+except ImportError as error:
+    print(error)
 `
 
-test('the small wheel has the plugins under their released names, and yields to the full package', async () => {
+test('the small wheel has the plugins and the client under their released names, and yields to the full package', async () => {
   const cwd = await mkdtemp(join(tmpdir(), 'celeriac-wheel-'))
   onTestFinished(() => rm(cwd, { recursive: true }))
   const run = async (...args) => (await promisify(execFile)(python, args, { cwd })).stdout
-  const { file, size } = writeCeleryWheel({ version: '1.0.0', license: 'Apache-2.0' }, cwd)
-  expect(size).toBeLessThan(100_000)
+  const { file } = writeCeleryWheel({ version: '1.0.0', license: 'Apache-2.0' }, cwd)
   await run('-m', 'zipfile', '--extract', file, '.')
-  expect(await run('-c', program)).toBe('_celeriac_celery celery>=5.2\n')
+  expect(await run('-c', program)).toBe('True celery>=5.2\n')
+  // With -S, Python finds no installed library.
+  expect(await run('-S', '-c', client)).toMatch(/^predict needs pandas, .* or use predict_rows/)
   await symlink(join(root, 'packages/operators/src/celeriac'), join(cwd, 'celeriac'))
-  expect(await run('-c', program)).toBe('celeriac celery>=5.2\n')
+  expect(await run('-c', program)).toBe('False celery>=5.2\n')
 })

@@ -15,7 +15,7 @@ from .approvals import Approval, list_approvals
 from .dags import Events, write_events
 from .display import notify
 from .documents import read_document
-from .errors import ApiError, CeleriacError, Json
+from .errors import ApiError, CeleriacError, Json, needs_full_wheel
 from .estimators import export_estimator
 from .expressions import omit_none, to_json
 from .frames import Dataset
@@ -51,6 +51,7 @@ class Client(PeriodMethods):
     def __repr__(self) -> str:
         return f"Client({self.server!r})"
 
+    @needs_full_wheel("the upload of a DataFrame")
     def upload(
         self,
         data: pd.DataFrame | str | os.PathLike[str],
@@ -240,6 +241,7 @@ class Client(PeriodMethods):
                 break
         return runs
 
+    @needs_full_wheel("experiments")
     def experiments(
         self, dag: str | None = None, *, tag: str | None = None, state: str | None = None, limit: int = 1_000
     ) -> pd.DataFrame:
@@ -264,6 +266,7 @@ class Client(PeriodMethods):
             raise CeleriacError(f"{reference} already names a version; write model({found[1]!r}, version={version})")
         return Model(self._transport, found[1], alias=found[2], version=int(found[3]) if found[3] else None)
 
+    @needs_full_wheel("register_model")
     def register_model(
         self,
         name: str,

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from .dags import Testable
 from .display import notify
 from .documents import Document, dump_yaml
-from .errors import CeleriacError, DagError, Json
+from .errors import CeleriacError, DagError, Json, needs_full_wheel
 from .expressions import omit_none
 from .graph import Node, Port
 from .projects import find_project
@@ -73,6 +73,7 @@ class DagFile(Testable):
         return f"<dag {self.name}>"
 
 
+@needs_full_wheel("load_dag")
 def load_dag(path: str | os.PathLike[str], *, target: str | None = None) -> DagFile:
     """Reads a YAML or JSON document, as in `load_dag("dags/orders.yaml").test()`. It needs the `celeriac` command."""
     return DagFile(Path(path), target)

@@ -16,7 +16,7 @@ from ..runtime.signatures import read_signature
 from . import hints
 from .display import Card, Displayed, notify
 from .documents import Document, dump_yaml, write_docstring
-from .errors import DagError, Json
+from .errors import DagError, Json, needs_full_wheel
 from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
 from .frames import Dataset
@@ -74,6 +74,7 @@ class Testable(ABC):
     @abstractmethod
     def compile(self) -> Document: ...
 
+    @needs_full_wheel("test")
     def test(
         self,
         parameters: Mapping[str, Any] | None = None,
@@ -161,6 +162,7 @@ class Dag(Displayed, Testable):
             notify(f"warning: {each.place}: {each.message}")
         return document
 
+    @needs_full_wheel("a @dag", "the name of a registered DAG")
     def _compile(self) -> tuple[Document, list[Difference]]:
         from .capture.sources import Namespace, name_file, name_place, read_unit
         from .differences.report import Difference, find_differences

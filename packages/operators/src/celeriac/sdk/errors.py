@@ -3,10 +3,25 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any
 
 Json = dict[str, Any]
+
+# The wheel for Celery has the SDK without these.
+_FULL_WHEEL_MODULES = (
+    "cloudpickle",
+    "duckdb",
+    "joblib",
+    "numpy",
+    "packaging",
+    "pandas",
+    "pyarrow",
+    "sklearn",
+    "skops",
+    "yaml",
+)
 
 
 class CeleriacError(Exception):
@@ -71,6 +86,19 @@ def _describe_field(field: Mapping[str, Any]) -> str:
 def legible(text: str) -> str:
     """Escapes control characters, so that names and messages from other users cannot drive a terminal."""
     return re.sub(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]", lambda found: f"\\x{ord(found[0]):02x}", text)
+
+
+@contextmanager
+def needs_full_wheel(subject: str, alternative: str = "") -> Iterator[None]:
+    """Decorates a function that imports libraries which the wheel for Celery does not install."""
+    try:
+        yield
+    except ModuleNotFoundError as error:
+        if error.name not in _FULL_WHEEL_MODULES:
+            raise
+        advice = "install the full wheel, celeriac" + (alternative and f", or use {alternative}")
+        message = f"{subject} needs {error.name}, which the wheel celeriac-celery does not install; {advice}"
+        raise ModuleNotFoundError(message, name=error.name) from None
 
 
 def require_pickle_consent(subject: str, allow_pickle: bool) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import datetime
 import decimal
 import math
+import sys
 from collections import Counter
 from dataclasses import dataclass, field
 from typing import IO, TYPE_CHECKING
@@ -125,6 +126,15 @@ def to_cells(frame: pd.DataFrame) -> list[list[Cell]]:
     return [list(row) for row in zip(*columns, strict=True)]
 
 
+def read_cell(value: object) -> Cell:
+    """Converts one value as `to_cells` does, without pandas."""
+    pd = sys.modules.get("pandas")
+    if value is None or (pd is not None and (value is pd.NA or value is pd.NaT)):
+        return None
+    cell = _to_cell(value)
+    return None if not isinstance(value, str) and cell in ("nan", "NaN") else cell
+
+
 def _to_cell(value: object) -> Cell:
     if isinstance(value, str | int):
         return value
@@ -133,6 +143,7 @@ def _to_cell(value: object) -> Cell:
         return float(value) if math.isfinite(value) else str(value)
     if isinstance(value, datetime.date):
         return value.isoformat()
-    import numpy as np
-
-    return _to_cell(value.item()) if isinstance(value, np.number | np.bool_) and np.isrealobj(value) else str(value)
+    np = sys.modules.get("numpy")
+    if np is not None and isinstance(value, np.number | np.bool_) and np.isrealobj(value):
+        return _to_cell(value.item())
+    return str(value)

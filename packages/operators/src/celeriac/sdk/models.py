@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import json
-import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+import sys
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, ParamSpec
 
 from ..steps.models import from_object
 from . import frames
 from .display import Card, Displayed, notify
-from .errors import ApiError, CeleriacError, Json, require_pickle_consent
+from .errors import CeleriacError, Json, needs_full_wheel, require_pickle_consent
 from .results.labels import Labels, send_labels
+from .scoring import Scoring
 from .transport import Transport, route
 
 if TYPE_CHECKING:
@@ -19,8 +20,6 @@ if TYPE_CHECKING:
 
 MAX_ROWS = 1_000
 MAX_CELLS = 100_000
-# A request can have 16 MiB, and JSON takes up to 12 bytes for one character.
-MAX_CHARACTERS = 1_000_000
 
 
 _P = ParamSpec("_P")
@@ -58,6 +57,7 @@ class Model(Displayed):
     def metrics(self) -> dict[str, float]:
         return dict(self.info["metrics"])
 
+    @needs_full_wheel("predict", "predict_rows")
     def predict(
         self,
         rows: pd.DataFrame | Mapping[str, Any] | Sequence[Mapping[str, Any]],
@@ -76,35 +76,46 @@ class Model(Displayed):
 
         frame = _to_frame(rows)
         flat = _spell_nested(frames.flatten(frame))
-        query = {**self._choice, "timeout": timeout, "explain": explain or None, "strict": strict or None}
-        warnings: dict[tuple[str, str | None], Json] = {}
-        parts = []
-        for start, cells in _split_rows(flat):
-            body = {"columns": list(flat.columns), "rows": cells}
-            try:
-                path = route("models", self.name, "predict")
-                answer = self._transport.send("POST", path, body, query=query, is_repeatable=True)
-            except ApiError as error:
-                _name_rows(error, frame.index[start : start + len(cells)].tolist())
-                raise
-            query |= {"version": answer["model"]["version"], "alias": None}
-            for warning in answer.get("warnings", []):
-                merged = warnings.setdefault((warning["code"], warning["input"]), warning | {"rows": []})
-                merged["rows"] += frame.index[[start + row for row in warning["rows"]]].tolist()
-            parts.append(pd.DataFrame(map(_flatten_answer, answer["predictions"])))
+        columns, step = list(flat.columns), _count_batch_rows(len(flat), len(flat.columns))
+        batches = (frames.to_cells(flat.iloc[start : start + step]) for start in range(0, len(flat), step))
+        scoring = Scoring(self._transport, self.name, self._choice, explain=explain, strict=strict, timeout=timeout)
+        parts = [pd.DataFrame(each) for each in scoring.score(columns, batches, frame.index.tolist())]
         if not parts:
             outputs = (self.info["signature"] or {}).get("outputs", [])
             parts = [pd.DataFrame(columns=[each["name"] for each in outputs if each["name"] != "probabilities"])]
         result = pd.concat(parts).set_axis(frame.index)
-        result.attrs = {"model": self.name, "version": query["version"] or self.version}
-        for warning in warnings.values():
-            count = f"in {len(warning['rows'])} of {len(frame)} rows, " if warning["rows"] and len(frame) > 1 else ""
-            notify(f"warning: {count}{warning['message']}")
+        result.attrs = {"model": self.name, "version": scoring.version or self.version}
+        for warning in scoring.warnings.values():
             # pandas deep-copies attrs in every operation, so they must stay small.
             listed = {"rows": warning["rows"][:MAX_ROWS], "count": len(warning["rows"])}
             result.attrs.setdefault("warnings", []).append(warning | listed)
         return result
 
+    def predict_rows(
+        self,
+        rows: Sequence[Mapping[str, Any]],
+        *,
+        explain: bool = False,
+        strict: bool = False,
+        timeout: float = 60,
+    ) -> list[Json]:
+        """Like `predict`, but from a list of dicts to a list of dicts, so it needs no pandas.
+
+        Each answer has the columns of `predict` as its keys, and `model_version`.
+        """
+        if not isinstance(rows, list | tuple) or not all(isinstance(row, Mapping) for row in rows):
+            raise CeleriacError("predict_rows takes a list of dicts; pass one row as [row]")
+        keys = list(dict.fromkeys(key for row in rows for key in row))
+        step = _count_batch_rows(len(rows), len(keys))
+        batches = (
+            [[frames.read_cell(_spell(row.get(key))) for key in keys] for row in rows[start : start + step]]
+            for start in range(0, len(rows), step)
+        )
+        scoring = Scoring(self._transport, self.name, self._choice, explain=explain, strict=strict, timeout=timeout)
+        parts = scoring.score(list(map(str, keys)), batches, range(len(rows)))
+        return [answer | {"model_version": scoring.version} for part in parts for answer in part]
+
+    @needs_full_wheel("add_labels", "a file of labels")
     def add_labels(self, labels: Labels, *, key: str | None = None, label: str | None = None, **options: Any) -> Json:
         """Sends true values for logged predictions: a file, a DataFrame, or a Series or dict by key.
 
@@ -112,6 +123,7 @@ class Model(Displayed):
         """
         return send_labels(self._transport, self.name, labels, {"key": key, "label": label, **options})
 
+    @needs_full_wheel("errors")
     def errors(self) -> pd.DataFrame:
         """The error of each version by day, as `monitor_model` has recorded it, newest first."""
         import pandas as pd
@@ -124,6 +136,7 @@ class Model(Displayed):
         """In an operator that takes a Model, the object that the training step has returned."""
         raise CeleriacError("only the Model input of an operator can be unwrapped; use load(allow_pickle=True) here")
 
+    @needs_full_wheel("load")
     def load(self, *, allow_pickle: bool = False) -> Any:
         """The fitted object of this version. Loading runs its author's code on your machine, so it needs consent."""
         from .results.loaded_models import ModelCopy
@@ -219,55 +232,28 @@ def _to_frame(rows: object) -> pd.DataFrame:
 
 
 def _spell_nested(frame: pd.DataFrame) -> pd.DataFrame:
+    import pandas as pd
+
+    for name in frame.columns[frame.dtypes == "object"]:
+        frame[name] = pd.Series(map(_spell, frame[name]), dtype=object)
+    return frame
+
+
+def _spell(value: object) -> object:
     """Dicts and lists become JSON text, which is how a table holds a database's JSON column.
 
     The server reads such a text as a list where the input is one.
     """
-    import numpy as np
-    import pandas as pd
+    np = sys.modules.get("numpy")
 
-    def to_plain(value: object) -> object:
-        return value.tolist() if isinstance(value, np.ndarray | np.generic) else str(value)
+    def to_plain(inner: Any) -> object:
+        return inner.tolist() if np is not None and isinstance(inner, np.ndarray | np.generic) else str(inner)
 
-    def spell(value: object) -> object:
-        is_nested = isinstance(value, dict | list | tuple | np.ndarray)
-        return json.dumps(value, ensure_ascii=False, default=to_plain) if is_nested else value
-
-    for name in frame.columns[frame.dtypes == "object"]:
-        frame[name] = pd.Series(map(spell, frame[name]), dtype=object)
-    return frame
+    is_nested = isinstance(value, dict | list | tuple) or (np is not None and isinstance(value, np.ndarray))
+    return json.dumps(value, ensure_ascii=False, default=to_plain) if is_nested else value
 
 
-def _split_rows(frame: pd.DataFrame) -> Iterator[tuple[int, list[list[frames.Cell]]]]:
-    """Yields the position of the first row and the rows of each request."""
-    if len(frame) and frame.columns.empty:
+def _count_batch_rows(rows: int, columns: int) -> int:
+    if rows and not columns:
         raise CeleriacError("the rows have no columns")
-    step = max(1, min(MAX_ROWS, MAX_CELLS // max(1, len(frame.columns))))
-    for start in range(0, len(frame), step):
-        rows = frames.to_cells(frame.iloc[start : start + step])
-        first = characters = 0
-        for at, row in enumerate(rows):
-            size = sum(len(cell) for cell in row if isinstance(cell, str))
-            if at > first and characters + size > MAX_CHARACTERS:
-                yield start + first, rows[first:at]
-                first, characters = at, 0
-            characters += size
-        yield start + first, rows[first:]
-
-
-def _name_rows(error: ApiError, labels: Sequence[object]) -> None:
-    """The server counts rows within one request. The user knows them by their index."""
-    for field in error.details.get("fields", []):
-        if found := re.fullmatch(r"rows\[(\d+)\](?:\.(.*))?", field.get("path", ""), re.DOTALL):
-            field["path"] = f"row {labels[int(found[1])]!r}" + (f", column {found[2]!r}" if found[2] else "")
-
-
-def _flatten_answer(answer: Json) -> Json:
-    """Uses the column names of the `predict` operator."""
-    probabilities = answer.pop("probabilities", None) or {}
-    explanation = answer.pop("explanation", None)
-    answer |= {f"predict_probability_{label}": value for label, value in probabilities.items()}
-    if explanation is not None:
-        answer |= {"explain_scale": explanation["scale"], "explain_base": explanation["base"]}
-        answer |= {f"contribution_{name}": value for name, value in explanation["contributions"].items()}
-    return answer
+    return max(1, min(MAX_ROWS, MAX_CELLS // max(1, columns)))

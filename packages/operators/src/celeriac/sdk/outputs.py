@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, cast
 from ..errors import InvalidInput, OperatorError
 from . import frames
 from .display import Card, Displayed
-from .errors import CeleriacError, Json, require_pickle_consent
+from .errors import CeleriacError, Json, needs_full_wheel, require_pickle_consent
 from .figures import draw_curve
 from .transport import Transport
 
@@ -34,6 +34,7 @@ class Output(Displayed):
         self.metrics: dict[str, float | None] = self.sidecar.get("metrics") or {}
         self.charts: list[Json] = self.sidecar.get("charts") or []
 
+    @needs_full_wheel("to_pandas", "download")
     def to_pandas(self) -> pd.DataFrame:
         """The whole table. Integers and booleans with missing values get pandas' nullable types.
 
@@ -45,13 +46,16 @@ class Output(Displayed):
             return frames.to_pandas(self.to_arrow())
         return self._build_table("pandas")
 
+    @needs_full_wheel("to_numpy", "download")
     def to_numpy(self) -> Any:
         """The array that the operator returned. Any other table gives a matrix, or a vector if it has one column."""
         return self._build_table("numpy")
 
+    @needs_full_wheel("to_polars", "download")
     def to_polars(self) -> Any:
         return self._build_table("polars")
 
+    @needs_full_wheel("load", "download")
     def load(self, *, allow_pickle: bool = False) -> Any:
         """The table, path or object as the operator returned it. A path is deleted when this process ends.
 
@@ -94,6 +98,7 @@ class Output(Displayed):
         except InvalidInput as problem:
             raise CeleriacError(f"{problem.message}, or read the plain table with to_arrow()") from None
 
+    @needs_full_wheel("to_arrow", "download")
     def to_arrow(self) -> pa.Table:
         import pyarrow.parquet as pq
 

@@ -12,7 +12,7 @@ from .bundle_changes import compare_bundles
 from .dags import Dag
 from .display import notify
 from .documents import Document, read_document
-from .errors import ApiError, Json, describe_problem
+from .errors import ApiError, Json, describe_problem, needs_full_wheel
 from .expressions import omit_none
 from .projects import find_project, load_yaml
 from .transport import Transport
@@ -45,6 +45,7 @@ def _send_code(document: Document, transport: Transport, query: Json) -> Json:
     return {"source": document.source}
 
 
+@needs_full_wheel("sending a DAG", "the name of a registered DAG")
 def load_document(dag: DagSource) -> Document | None:
     if isinstance(dag, Dag):
         return dag.compile()

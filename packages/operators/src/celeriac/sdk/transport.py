@@ -7,19 +7,16 @@ import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextvars import ContextVar
-from typing import IO, TYPE_CHECKING, Any, TypeVar
+from typing import IO, Any, TypeVar
 from urllib.parse import quote, urlencode
 
 from .errors import ApiError, CeleriacError, Json
+from .http_pool import NetworkError, Pool, Response
 from .target import Target
-
-if TYPE_CHECKING:
-    import urllib3
 
 T = TypeVar("T")
 Body = Mapping[str, Any] | IO[bytes] | None
 
-CONNECT_TIMEOUT_S = 10
 READ_TIMEOUT_S = 120
 # The scheduler answers an upload after it has read and checked the whole file.
 UPLOAD_TIMEOUT_S = 1800
@@ -45,7 +42,7 @@ def route(*parts: str | int) -> str:
 class Transport:
     def __init__(self, target: Target) -> None:
         self.target = target
-        self._pool: urllib3.PoolManager | None = None
+        self._pool: Pool | None = None
         self._has_answered = False
 
     def get(self, path: str, **query: object) -> Json:
@@ -96,15 +93,13 @@ class Transport:
     def _retry(self, attempt: Callable[[], T], is_repeatable: bool, patience_s: float = PATIENCE_S) -> T:
         if is_offline.get():
             raise OfflineRequest
-        from urllib3 import exceptions
-
         failed_at, delay_s = None, 0.2
         while True:
             try:
                 return attempt()
-            except exceptions.HTTPError as problem:
+            except NetworkError as problem:
                 error = self._describe_network_failure(problem)
-                had_no_effect = isinstance(problem, exceptions.ConnectTimeoutError)
+                had_no_effect = not problem.was_sent
             except ApiError as problem:
                 # The server has held the request while a worker writes the file of a view, which may take any time.
                 if problem.code == "TABLE_PREPARING":
@@ -128,9 +123,7 @@ class Transport:
         query: Mapping[str, object],
         key: str | None,
         origin: Json | None = None,
-    ) -> urllib3.BaseHTTPResponse:
-        import urllib3
-
+    ) -> Response:
         headers = {"idempotency-key": _check_header("the idempotency key", key)} if key is not None else {}
         # Without this header, the server reports a waiting operator as running.
         headers["x-celeriac-api"] = "5"
@@ -150,29 +143,17 @@ class Transport:
             body.seek(0)
         given = {name: json.dumps(v) if isinstance(v, bool | dict) else v for name, v in query.items() if v is not None}
         search = urlencode(given, doseq=True)
-        self._pool = self._pool or urllib3.PoolManager(maxsize=8, blocksize=1 << 18)
-        response = self._pool.urlopen(
-            method,
-            f"{self.target.server}/api/v1/{path}{'?' if search else ''}{search}",
-            body=content,
-            headers=headers,
-            timeout=urllib3.Timeout(connect=CONNECT_TIMEOUT_S, read=timeout_s),
-            # Following a redirect could hand the token or the data to another server.
-            redirect=False,
-            retries=False,
-            preload_content=False,
-        )
+        self._pool = self._pool or Pool(self.target.server)
+        url = f"/api/v1/{path}{'?' if search else ''}{search}"
+        response = self._pool.request(method, url, content, headers, timeout_s)
         self._has_answered = True
         if response.status >= 300:
             raise _read_error(response)
         return response
 
-    def _describe_network_failure(self, problem: Exception) -> ApiError:
-        from urllib3.exceptions import SSLError
-
-        reason = re.sub(r"^(<[^>]*>|\w+\([^)]*\)): ", "", str(problem))
-        detail = f"cannot reach the server at {self.target.server}: {reason}"
-        if isinstance(problem, SSLError) and "CERTIFICATE" in reason:
+    def _describe_network_failure(self, problem: NetworkError) -> ApiError:
+        detail = f"cannot reach the server at {self.target.server}: {problem}"
+        if problem.is_untrusted:
             return ApiError(0, {"code": "TLS", "detail": f"{detail}; for a private CA, set SSL_CERT_FILE"})
         if not self._has_answered:
             detail += "; start one with `celeriac standalone`, or name one with Client(server=…) or CELERIAC_SERVER"
@@ -186,7 +167,7 @@ def _check_header(what: str, value: str) -> str:
     return value
 
 
-def _read_error(response: urllib3.BaseHTTPResponse) -> ApiError:
+def _read_error(response: Response) -> ApiError:
     body = _parse_object(response.read()) or {}
     if response.status < 400:
         location = response.headers.get("location", "").partition("?")[0]
