@@ -61,6 +61,7 @@ function toReport(record: HistoryRecord): CallReport {
     reason: record.reason ?? undefined,
     message: record.message ? JSON.stringify(record.message) : (record.message_omitted ?? undefined),
     retryOf: record.retry_of ?? undefined,
+    scheduledAt: record.scheduled_at ?? undefined,
     steps: record.steps ? toSteps(record.steps) : undefined,
   }
 }

@@ -30,6 +30,8 @@ test('two workers share limits and beat entries, and a call that is lost with on
   const ticks = read('ticks')
   expect(new Set(ticks.map(([due]) => due)).size).toBe(ticks.length)
   expect(ticks[0]?.slice(1)).toEqual([[1], { b: 2 }, 'urgent.t', [50, null], 'x'])
+  const findTick = () => records.find(({ name, state }) => name === 'tick' && state === 'succeeded')
+  await vi.waitFor(() => expect(findTick()?.scheduled_at).toBeTypeOf('number'), patiently)
   const [lines] = (
     await app.control.inspect.registered({ items: ['schedule'], limit: 1, timeout: 120 })
   ).values()

@@ -134,6 +134,8 @@ const recordSchema = z.object({
   message_omitted: name.nullish(),
   /** The call that this one was sent to retry. */
   retry_of: name.nullish(),
+  /** The due time, if workers have fired the call for a schedule. */
+  scheduled_at: instant.nullish(),
   /** Some of the `count` steps of a durable call, masked. `at` is their latest change, by the journal's clock. */
   steps: z.object({ at: instant, count, items: list(stepSchema, historyLimits.steps) }).nullish(),
 })

@@ -226,6 +226,7 @@ export const writtenInFull = {
       records: golden('task-history').batch.body.records.map((record) => ({
         ...record,
         retry_of: 'failed-call',
+        scheduled_at: 1_700_000_000_000,
         tags: ['customer:42'],
         steps: {
           at: record.at,

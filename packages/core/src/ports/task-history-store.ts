@@ -93,6 +93,8 @@ export interface CallReport {
   readonly message?: string | undefined
   /** The call that an operator retried with this one. Recording the report marks that call as retried. */
   readonly retryOf?: string | undefined
+  /** The due time, if workers have fired the call for a schedule. The failure of such a call is notified. */
+  readonly scheduledAt?: Instant | undefined
   readonly steps?: CallSteps | undefined
   /**
    * Marks an end that a scheduler inferred for a call in this state. It is dropped if the call has moved on, and any later

@@ -19,7 +19,7 @@ import {
 } from '@celeriac/contracts/task-messages'
 import type { AppError, CallError, Delivery, Instant, JsonObject } from '@celeriac/core'
 import type { ReplacedCall } from '../canvas/replaced-calls.ts'
-import { causesHeader, journalHeader, callKeyHeader } from '../failures/failure-headers.ts'
+import { causesHeader, dueHeader, journalHeader, callKeyHeader } from '../failures/failure-headers.ts'
 import { describeForRetry } from '../failures/retry/retried-identity.ts'
 import { identifyReceived } from '../identity/identify-calls.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
@@ -84,6 +84,7 @@ export function taskRecord(
   record.tags = findTags(call, policies)
   const retryOf = call.headers[retryOfHeader]
   if (typeof retryOf === 'string') record.retry_of = toName(retryOf)
+  if (dueHeader in call.headers) record.scheduled_at = toInstant(call.headers[dueHeader])
   if (task.startedAt !== null && state !== 'waiting') record.started_at = task.startedAt
   if (progress !== undefined) record.result = display.result(progress)
   if (ending !== undefined) {

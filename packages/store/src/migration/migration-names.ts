@@ -74,4 +74,5 @@ export const migrationNames: readonly string[] = [
   '0071_schedule_times',
   '0072_drop_old_guards',
   '0073_takeover_rule',
+  '0074_failed_worker_schedules',
 ]

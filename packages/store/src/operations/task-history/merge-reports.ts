@@ -18,6 +18,7 @@ const callFields = [
   'tags',
   'message',
   'retryOf',
+  'scheduledAt',
 ] as const
 
 /** A task that retries for ever must not grow its row for ever. */

@@ -179,6 +179,7 @@ const withinRanges = (report: CallReport): CallReport => ({
   sentAt: toInstant(report.sentAt),
   startedAt: toInstant(report.startedAt),
   eta: toInstant(report.eta),
+  scheduledAt: toInstant(report.scheduledAt),
   expiresAt: toInstant(report.expiresAt),
   runtimeMs: report.runtimeMs === undefined ? undefined : clamp(report.runtimeMs, 0, latestInstant),
 })
