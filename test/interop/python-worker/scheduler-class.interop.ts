@@ -6,6 +6,7 @@ test('one of two workers runs the scheduler class, and the other goes on where a
   await Promise.all([rig.start('one'), rig.start('two')])
   const first = await rig.findHolder()
   await rig.playTurn()
+  await rig.waitForLines('ran', 1)
   await rig.findHolder()
   expect(new Set(rig.read('passes').map(([name]) => name))).toEqual(new Set([first.name]))
 

@@ -44,9 +44,15 @@ class Scheduler(Noting, PersistentScheduler):
     pass
 
 
-@app.task(name="fired", bind=True)
-def fired(self, label):
-    write("fired", label, self.request.celeriac_due)
+@app.task(name="fired")
+def fired(label):
+    write("ran", label)
+
+
+@signals.after_task_publish.connect(sender="fired")
+def note_firing(headers, body, **_):
+    """Firings are counted here, because a frozen worker holds up the calls that it has received."""
+    write("fired", body[0][0], headers["celeriac_due"])
 
 
 @app.task(name="linger")
