@@ -38,7 +38,7 @@ assert {each.pop("model_version") for each in answers} == {1}
 assert answers == answers[:3] * 700 and model.predict_rows([]) == []
 for call, kind, text in [
     (lambda: client.run("sizes", {"count": 0}).wait(), RunFailed, "no rows"),
-    (lambda: model.predict_rows([{"size": 1}] * 1500 + [{"size": "x"}]), ApiError, "row 1500"),
+    (lambda: model.predict_rows([{"size": 1, "kind": "a"}] * 1500 + [{"size": "x"}]), ApiError, "row 1500"),
     (lambda: model.predict({"size": 1}), ImportError, "install the full wheel, celeriac, or use predict_rows"),
     (lambda: run.output("make").to_pandas(), ImportError, "install the full wheel, celeriac, or use download"),
     (client.experiments, ImportError, "install the full wheel"),
