@@ -72,6 +72,10 @@ pages:
         tests:
           - 'packages/queue/test/worker/plain/worker-death.journey.ts > the process of a task is killed: the task fails as WorkerLostError, or is run again if it asks for it'
           - test/interop/python-worker/like-prefork.interop.ts > a Python application has the same results, signals and events as on prefork
+      - says: [A schedule that workers fire]
+        tests:
+          - packages/queue/test/schedules/schedules.test.ts
+          - test/interop/python-worker/scheduler-class.interop.ts > one of two workers runs the scheduler class, and the other goes on where a killed one has stopped
       - says: [A durable call survives]
         tests:
           - test/durable/workflows.chaos.ts > generated workflows end as if no worker had been killed, frozen or deployed
