@@ -31,9 +31,7 @@ def place_order(request: HttpRequest) -> JsonResponse:
 
 def show_order(request: HttpRequest, order_id: UUID) -> JsonResponse:
     order = get_object_or_404(Order, id=order_id)
-    return JsonResponse(
-        {"id": order.id, "placed_at": order.placed_at, "invoice": order.invoice}
-    )
+    return JsonResponse({"id": order.id, "placed_at": order.placed_at, "invoice": order.invoice})
 
 
 def show_quote(request: HttpRequest) -> JsonResponse:
@@ -60,35 +58,20 @@ def start_release(request: HttpRequest) -> JsonResponse:
 def show_call(request: HttpRequest, call_id: UUID) -> JsonResponse:
     result = AsyncResult(str(call_id))
     state, info = result.state, result.info
-    return JsonResponse(
-        {
-            "state": state,
-            **({"error": str(info)} if isinstance(info, Exception) else info or {}),
-        }
-    )
+    return JsonResponse({"state": state, **({"error": str(info)} if isinstance(info, Exception) else info or {})})
 
 
 @require_POST
-def decide_release(
-    request: HttpRequest, release_id: UUID, approved: bool
-) -> JsonResponse:
-    if not tasks.decide_release.delay(release_id=release_id, approved=approved).get(
-        timeout=30
-    ):
-        return JsonResponse(
-            {"error": "this release already has a decision"}, status=409
-        )
+def decide_release(request: HttpRequest, release_id: UUID, approved: bool) -> JsonResponse:
+    if not tasks.decide_release.delay(release_id=release_id, approved=approved).get(timeout=30):
+        return JsonResponse({"error": "this release already has a decision"}, status=409)
     return JsonResponse({"approved": approved})
 
 
 def show_risk(request: HttpRequest, order_id: UUID) -> JsonResponse:
     order = get_object_or_404(Order, id=order_id)
     try:
-        scores = (
-            connect()
-            .model("returns@champion")
-            .predict_rows([{"amount": order.amount, "items": order.items}])
-        )
+        scores = connect().model("returns@champion").predict_rows([{"amount": order.amount, "items": order.items}])
     except ApiError as error:
         return JsonResponse({"error": str(error)}, status=503)
     return JsonResponse(scores[0])
