@@ -78,14 +78,15 @@ test.each([
 ])(
   'limited calls with %s that lack only a child are backlog',
   async (_, keyOf) => {
-    const { app, redis, queue, start, send, waitFor } = await useUpsets('redis')
+    const { app, names, redis, queue, start, send, waitFor } = await useUpsets('redis')
+    const list = `${new URL(names.broker).searchParams.get('global_keyprefix')}celery`
     const worker = await start('one')
     for (let at = 0; at < 40; at++) await send('roomy', `job ${at}`, keyOf(at), 'never')
     await waitFor('start', 'job 0')
     const [url = ''] = /http:\S+\/metrics/.exec(worker.output) ?? []
     await vi.waitFor(async () => {
       const [reserved] = (await app.control.inspect.reserved({ limit: 1, timeout: 120 })).values()
-      expect([await redis.client.llen(`${redis.keyPrefix}celery`), reserved?.length]).toEqual([35, 4])
+      expect([await redis.client.llen(list), reserved?.length]).toEqual([35, 4])
       expect(await (await fetch(url)).text()).toMatch(/task_queue_messages\{.*\} 35\n/)
     }, patiently)
     expect(await queue.counts()).toMatchObject({ limited: 0, waiting: 39, delayed: 0 })
@@ -101,11 +102,14 @@ test(
     await start('one', [], env)
     await send('early', 'long', 'key', 'go')
     await waitFor('start', 'long')
+    await start('two', [], env)
+    await send('early', 'first', 'key', 'begin')
+    await waitFor('start', 'first')
     const short = ['celery', 'urgent'].flatMap((queue) => [1, 2, 3].map((n) => `${queue} ${n}`))
     for (const name of short) await send('early', name, name, null, { queue: name.split(' ')[0] })
-    await start('two', [], env)
+    open('begin')
     await waitFor('end', ...short)
-    expect(list('start').slice(1, 5).toSorted()).toEqual(['celery 1', 'celery 2', 'urgent 1', 'urgent 2'])
+    expect(list('start').slice(2, 6).toSorted()).toEqual(['celery 1', 'celery 2', 'urgent 1', 'urgent 2'])
     open('go')
   },
   minutes,

@@ -40,6 +40,17 @@ describe('behind a backlog', () => {
     expect([worker.plain.held.all('reserved').length, worker.plain.limiter.waiting]).toEqual([3, 0])
   })
 
+  it('a call that waits for a slot can expire or be revoked', async () => {
+    const { app, pass, work, startWorker } = await limitedApp()
+    const task = app.task('slow', numbered, () => work(3_000), { concurrency: { key: ([n]) => n, max: 1 } })
+    await startWorker(1)
+    const results = [await task.delay(1), await task.applyAsync({ args: [2], expires: 1 }), await task.delay(3)]
+    await pass(500)
+    await results[2].revoke()
+    await pass(4_000)
+    expect(await Promise.all(results.map((each) => each.status()))).toEqual(['SUCCESS', 'REVOKED', 'REVOKED'])
+  })
+
   it('unique calls that were made before the run share it, however long the backlog takes', async () => {
     const { app, task, ran, pass, work, startWorker } = await setUp({ unique: { key: oneKey, for: 0 } })
     const slow = app.task('slow', z.tuple([]), () => work(60_000))

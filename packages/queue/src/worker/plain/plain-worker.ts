@@ -334,13 +334,19 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   protected execute(received: PlainTask): void | Promise<void> {
-    if (received.limited !== null) return received.limited.start(() => this.#startUnlessRevoked(received))
-    if (isExpired(received.call, this.options.clock)) {
-      this.free(received)
-      return this.refuse(received, 'expired')
-    }
+    const { limited, call, deliveries } = received
+    // A call from the limit store was checked when it was claimed.
+    const hasExpired = isExpired(call, this.options.clock) && (limited === null || !StoredCall.of(deliveries[0]))
+    if (limited !== null)
+      return limited.start(() => (hasExpired ? this.#expire(received) : this.#startUnlessRevoked(received)))
+    if (hasExpired) return this.#expire(received)
     const needsCheck = this.revocations.needsLookUp(received) || isNewRetry(received)
     return needsCheck ? this.#startUnlessRevoked(received) : this.#start(received)
+  }
+
+  #expire(received: PlainTask): void {
+    this.free(received)
+    this.refuse(received, 'expired')
   }
 
   /** A task that has waited at the broker may have outwaited every worker that heard of its revocation. */
