@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { useTestRedis } from '@celeriac/testkit'
 import { expect } from 'vitest'
+import { ensureSideEnvironment } from '../../../scripts/side-environment.mjs'
 import { cliPath } from '../../support/processes.ts'
 import { ownNames, python, type BrokerKind } from '../stock-celery.ts'
 
@@ -19,6 +20,13 @@ export interface Play {
   readonly conf?: object
   /** An environment with another Celery, which has Sentry too. */
   readonly otherPython?: string
+}
+
+/** The project's own environment has the newest Celery. */
+export const findPython = (version: string): { otherPython?: string } => {
+  const name = `celery${version.replace('.', '')}`
+  const requirements = join(import.meta.dirname, `${name}-requirements.txt`)
+  return version === '5.7' ? {} : { otherPython: ensureSideEnvironment(name, [requirements]) }
 }
 
 /** The observations of `drive.py`. */

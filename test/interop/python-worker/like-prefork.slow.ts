@@ -1,7 +1,5 @@
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ensureSideEnvironment } from '../../../scripts/side-environment.mjs'
-import { compareWithCelery } from './comparison.ts'
+import { compareWithCelery, findPython } from './comparison.ts'
 
 test('a Django application on Redis ends as on prefork, also after a kill at each stage', async () => {
   const { calls } = await compareWithCelery({ broker: 'redis', isLong: true, withDjango: true })
@@ -23,13 +21,6 @@ test('children are replaced after as many tasks and as much memory as on prefork
 }, 300_000)
 
 const pools = ['prefork', 'threads', 'gevent', 'solo'] as const
-
-/** The project's own environment has the newest Celery. */
-const findPython = (version: string): { otherPython?: string } => {
-  const name = `celery${version.replace('.', '')}`
-  const requirements = join(import.meta.dirname, `${name}-requirements.txt`)
-  return version === '5.7' ? {} : { otherPython: ensureSideEnvironment(name, [requirements]) }
-}
 
 test.each(['5.4', '5.5', '5.6', '5.7'].flatMap((version) => pools.map((pool) => [version, pool] as const)))(
   'with Celery %s, the pool %s ends each call as Celery does, also after a cancel at each stage',

@@ -42,7 +42,7 @@ test('a child that crashes, hangs or floods its connection costs one call, and e
   expect([...(await app.control.request('app_name', {}, { limit: 1, timeout: 120 })).values()]).toEqual([
     'shop',
   ])
-  expect(worker.output).toContain('the setting worker_lost_wait has no effect')
+  expect(worker.output).not.toContain('worker_lost_wait')
   expect(worker.output).toContain('the option celeraic of the task misbehave has no effect')
 }, 300_000)
 

@@ -35,6 +35,11 @@ def refuse(reason):
     raise PermissionError(reason)
 
 
+@app.task(name="find_pid")
+def find_pid():
+    return os.getpid()
+
+
 @app.task(name="mirror")
 def mirror(value):
     return value

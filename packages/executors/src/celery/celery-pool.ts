@@ -39,6 +39,7 @@ export function createPool(
     },
     run: (job) => pool.run(job),
     stop: () => pool.stop(),
+    restart: () => pool.restart?.(),
     async resize(size) {
       await pool.resize(size)
       await (ready ??= announceReady())

@@ -62,6 +62,11 @@ export async function describeCeleryTasks(
   const pool = createPool(parent, settler, manifest, logger)
   // Nothing can start any more, so the calls that wait for a child go back to their queue.
   void parent.ended.then(() => pool.stop())
+  const restartPool = async (given: object): Promise<JsonValue> => {
+    await parent.ask({ ...given, type: 'import' })
+    pool.restart?.()
+    return { ok: 'reload started' }
+  }
   const forward = (method: string) => (given: object) =>
     parent.ask({ type: 'control', method, arguments: given }) as Promise<JsonValue>
   return {
@@ -80,7 +85,10 @@ export async function describeCeleryTasks(
         scheduleEntries: listBeatEntries(manifest, limits, parent),
         queueDeclarations: declarations,
         listQueues: () => [...declarations.keys()],
-        controlCommands: new Map(manifest.commands.map((method) => [method, forward(method)])),
+        controlCommands: new Map([
+          ...manifest.commands.map((method) => [method, forward(method)] as const),
+          ...(delivery.restarts_pool ? [['pool_restart', restartPool] as const] : []),
+        ]),
       },
       queues: manifest.consumed,
       isolation: 'process',

@@ -68,6 +68,7 @@ const deliverySchema = z.object({
   cancels_on_connection_loss: z.boolean(),
   soft_shutdown: z.number(),
   soft_shutdown_on_idle: z.boolean(),
+  restarts_pool: z.boolean(),
   mingles: z.boolean(),
   heartbeat_interval: seconds,
 })

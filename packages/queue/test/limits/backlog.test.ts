@@ -44,7 +44,11 @@ describe('behind a backlog', () => {
     const { app, pass, work, startWorker } = await limitedApp()
     const task = app.task('slow', numbered, () => work(3_000), { concurrency: { key: ([n]) => n, max: 1 } })
     await startWorker(1)
-    const results = [await task.delay(1), await task.applyAsync({ args: [2], expires: 1 }), await task.delay(3)]
+    const results = [
+      await task.delay(1),
+      await task.applyAsync({ args: [2], expires: 1 }),
+      await task.delay(3),
+    ]
     await pass(500)
     await results[2].revoke()
     await pass(4_000)

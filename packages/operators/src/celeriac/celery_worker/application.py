@@ -13,8 +13,10 @@ from celery.utils.nodenames import default_nodename, host_format
 from celery.worker.control import Panel
 
 from ..history.calls import add_nesting_header
+from ..history.chord_rules import hook_chord_rules
 from ..history.chords import hook_failed_chords
 from ..history.policies import Policies
+from ..history.reused_ids import hook_reused_ids
 from ..history.sensitive_calls import SensitiveCalls
 from . import Frame, Refusal
 from .bootsteps import list_refused_steps
@@ -30,21 +32,6 @@ REFUSED_SETTINGS = {
     "security_key": "Celery's signed messages are not supported",
     "broker_transport": "name the transport in broker_url",
     **{f"broker_{part}": "put it into broker_url" for part in ("host", "port", "user", "password", "vhost")},
-}
-_RECONNECTS = "this worker always reconnects, and needs its broker at the start"
-IGNORED_SETTINGS = {
-    "worker_state_db": "revocations are stored in Redis or in celeriac_limit_store",
-    "worker_pool_restarts": "restart the worker instead",
-    "worker_eta_task_limit": "delayed calls wait in the broker",
-    "worker_disable_prefetch": "one call per child is prefetched",
-    "worker_soft_shutdown_timeout": "use --drain-timeout-s",
-    "worker_cancel_long_running_tasks_on_connection_loss": "a running call goes on, and its redelivery joins it",
-    "worker_lost_wait": "a lost child is noticed at once",
-    "event_serializer": "events are sent as JSON",
-    "broker_failover_strategy": "the URLs are tried in turn",
-    "broker_heartbeat": "use --amqp-heartbeat-s",
-    "broker_connection_retry": _RECONNECTS,
-    "broker_connection_max_retries": _RECONNECTS,
 }
 
 
@@ -82,6 +69,8 @@ def load_worker(setup: Frame) -> Any:
         raise Refusal(" ".join(str(error).split())) from error
     worker.on_start()
     worker.celeriac_policies = _prepare_history(app)
+    hook_chord_rules(app)
+    hook_reused_ids(app)
     return worker
 
 
@@ -116,13 +105,9 @@ def list_own_commands() -> list[str]:
     return sorted(name for name, command in Panel.data.items() if not command.__module__.startswith("celery."))
 
 
-def list_warnings(app: Any, options: Frame) -> Iterator[str]:
+def list_warnings(app: Any) -> Iterator[str]:
     for name in list_own_commands():
         yield f"the control command {name} can use state.app, but state.consumer does not run in this worker"
-    if options.get("without_mingle"):
-        yield "--without-mingle has no effect on this worker"
-    for name, advice in _list_changed(app, IGNORED_SETTINGS):
-        yield f"the setting {name} has no effect on this worker: {advice}"
     for name, task in sorted(app.tasks.items()):
         # Celery accepts any option, so a misplaced limit would go unnoticed.
         for key in (key for key, value in vars(type(task)).items() if isinstance(value, dict) and key != "celeriac"):

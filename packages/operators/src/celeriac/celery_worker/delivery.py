@@ -1,9 +1,11 @@
 """Reads the settings that say how a worker gets calls, keeps them and stops. `manifest.ts` has the schema."""
 
+import sys
 from typing import Any
 
 from celery import states
 from celery.backends.base import DisabledBackend
+from celery.utils.imports import reload_from_cwd
 
 from . import Frame
 
@@ -28,6 +30,7 @@ def describe_delivery(worker: Any) -> Frame:
         "cancels_on_connection_loss": bool(conf.worker_cancel_long_running_tasks_on_connection_loss),
         "soft_shutdown": float(conf.get("worker_soft_shutdown_timeout") or 0),
         "soft_shutdown_on_idle": bool(conf.get("worker_enable_soft_shutdown_on_idle")),
+        "restarts_pool": bool(conf.worker_pool_restarts),
         "mingles": not options.get("without_mingle"),
         "heartbeat_interval": min(interval, _LONGEST_HEARTBEAT_S) if interval else None,
     }
@@ -44,3 +47,13 @@ def _sum_pauses(retries: int | None) -> int | None:
 def has_ended(app: Any, frame: Frame) -> bool:
     """A killed worker may have stored the end of its call first."""
     return not isinstance(app.backend, DisabledBackend) and app.backend.get_state(frame["id"]) in states.READY_STATES
+
+
+def import_modules(app: Any, frame: Frame) -> None:
+    """Does the part of `pool_restart` that comes before the new children."""
+    modules = frame.get("modules")
+    for module in set(app.loader.task_modules if modules is None else modules):
+        if module not in sys.modules:
+            app.loader.import_from_cwd(module)
+        elif frame.get("reload"):
+            reload_from_cwd(sys.modules[module])

@@ -60,7 +60,7 @@ def describe_worker(worker: Any, beat: Beat | None) -> Frame:
         "tasks": [_describe_task(task, worker) for task in app.tasks.values()],
         "beat": beat.describe() if beat else None,
         "timezone": str(app.timezone),
-        "warnings": [*list_warnings(app, worker.options), *(beat.list_warnings() if beat else ())],
+        "warnings": [*list_warnings(app), *(beat.list_warnings() if beat else ())],
         # These answers need the application's own objects.
         "commands": ["conf", "dump_conf", "report", *list_own_commands()],
     }

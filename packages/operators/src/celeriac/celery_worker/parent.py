@@ -27,7 +27,7 @@ from .beat import Beat
 from .bootsteps import Bootsteps
 from .child import serve_calls
 from .coroutines import await_coroutines
-from .delivery import has_ended
+from .delivery import has_ended, import_modules
 from .manifest import describe_worker
 from .pools import name_pool
 from .requests import Requests, forget_revocations
@@ -61,6 +61,7 @@ class Parent:
             "report": requests.report,
             "signal": self._send_signal,
             "control": self._control,
+            "import": lambda frame: import_modules(self._worker.app, frame),
             "has_ended": lambda frame: has_ended(self._worker.app, frame),
             **({"fire": beat.fire} if beat else {}),
         }

@@ -89,14 +89,18 @@ export class LostCalls {
     this.#timers.set(task, this.#host.clock.after(keepAfterMs, keep))
   }
 
-  forget(task: PlainTask): void {
+  /** A failure stays for another worker if this one cannot reach the result backend, for example because Python has crashed. */
+  forget(task: PlainTask, hasFailed: boolean): void {
     this.#timers.get(task)?.()
     this.#timers.delete(task)
     const { key, written } = this.#running.get(task) ?? {}
     if (key === undefined) return
     this.#running.delete(task)
-    this.#ended.add(key)
-    this.#host.track(Promise.resolve(written).then(() => this.#removeEnded(key)))
+    const remove = (): Promise<void> => {
+      this.#ended.add(key)
+      return this.#removeEnded(key)
+    }
+    this.#host.track(Promise.all([written, hasFailed && this.#host.hasEnded(task.id)]).then(remove, String))
   }
 
   #writeMissing(): void {

@@ -107,7 +107,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     },
     onEnded: (received, outcome) => {
       this.ended(received)
-      this.#lostCalls?.forget(received)
+      this.#lostCalls?.forget(received, outcome === 'failed')
       this.options.meters.finished(received, outcome)
       this.durable?.onEnded(received, outcome)
       if (outcome !== 'returned' && outcome !== 'rejected' && outcome !== 'waiting')
@@ -336,7 +336,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   protected execute(received: PlainTask): void | Promise<void> {
     const { limited, call, deliveries } = received
     // A call from the limit store was checked when it was claimed.
-    const hasExpired = isExpired(call, this.options.clock) && (limited === null || !StoredCall.of(deliveries[0]))
+    const hasExpired =
+      isExpired(call, this.options.clock) && (limited === null || !StoredCall.of(deliveries[0]))
     if (limited !== null)
       return limited.start(() => (hasExpired ? this.#expire(received) : this.#startUnlessRevoked(received)))
     if (hasExpired) return this.#expire(received)

@@ -87,6 +87,13 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
     if (!this.#isReady) await new Promise<void>((resolve, reject) => (this.#started = { resolve, reject }))
   }
 
+  restart(): void {
+    for (const slot of this.live) {
+      slot.tasks = Infinity
+      if (slot.state === 'idle') this.remove(slot)
+    }
+  }
+
   override stop(): Promise<void> {
     this.#started?.reject(stoppedEarly())
     for (const { assignment } of this.members) if (assignment !== null) assignment.killed ??= handedBack

@@ -61,6 +61,8 @@ export interface TaskPool {
   /** Makes ready for so many jobs at a time; also while jobs run. */
   resize(size: number): Promise<void>
   /** Kills what runs, and ends a `resize` that still waits. Idempotent. */
+  /** Replaces each child as soon as it has no job. */
+  restart?(): void
   stop(): Promise<void>
   run(job: Job): RunningJob
   /** Processes or threads. */
