@@ -65,6 +65,8 @@ pages:
       - says: [Acknowledged early]
         tests:
           - packages/queue/test/worker/plain/stopping.test.ts > a task that acknowledges early is not run again by anybody
+          - test/interop/python-worker/upsets.interop.ts > an emptied Redis repeats no call and loses none, as with Celery
+          - packages/queue/test/limits/lost-calls.test.ts > a killed worker's early call fails once, and is listed
           - test/interop/python-worker/gains.interop.ts > two workers share limits and beat entries, and a call that is lost with one is retried whole
           - test/interop/python-history.interop.ts > records every kind of end, without secrets
           - apps/scheduler/test/tasks/unreported-ends.itest.ts > a running call ends when its worker no longer has it, or stays silent
@@ -867,7 +869,8 @@ pages:
       - says: [Unreachable store |]
         tests:
           - packages/queue/test/limits/concurrency-and-rate.test.ts > makes limited tasks wait while others go on, with one log line
-          - 'packages/queue/test/limits/concurrency-and-rate.test.ts > ends a handler before its lease runs out (acksLate: %s)'
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > ends a handler before its lease runs out, and runs it again
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > lets a call finish that cannot be handed back, and keeps its key for it after the outage
       - says: [Leases |]
         tests:
           - packages/queue/test/limits/concurrency-and-rate.test.ts > renews the lease of a long task, and keeps its redelivered copy out
@@ -949,8 +952,10 @@ pages:
         tests:
           - packages/queue/test/limits/retried-calls.test.ts
           - packages/queue/test/failures/merged-retries.test.ts
-      - says: [If the limit store is a Redis, After a loss]
+      - says: [If the limit store is a Redis, Workers also log the last]
         tests:
+          - test/interop/python-worker/upsets.interop.ts > an emptied Redis repeats no call and loses none, as with Celery
+          - packages/queue/test/limits/ack-log.itest.ts > the log of acknowledgements is trimmed, and an early call that it cannot vouch for is parked
           - packages/queue/test/limits/limit-stores.itest.ts > a copy finds its call in Redis again, or learns that it is lost, when %s was evicted
           - packages/queue/test/limits/model/limits-model.itest.ts
       # Durable calls
