@@ -82,7 +82,7 @@ describe.each(['redis', 'rabbitmq'] as const)('on %s', (broker) => {
   }, 400_000)
 
   test("Celery's own scheduler fires plain and other entries once, with a limit store or without", async () => {
-    const rig = await useTurns(broker, [], { TURNS_PLAIN: '1', TURNS_QUIET: '1' })
+    const rig = await useTurns(broker, ['-P', 'threads'], { TURNS_PLAIN: '1', TURNS_QUIET: '1' })
     await Promise.all([rig.start('one'), rig.start('two')])
     await rig.waitForFiring('hasty')
     await rig.playTurn()
@@ -97,7 +97,7 @@ describe.each(['redis', 'rabbitmq'] as const)('on %s', (broker) => {
 })
 
 test('a scheduler class that crashes is reported and started again, and --dry-run does not start it', async () => {
-  const rig = await useTurns('redis', ownClass)
+  const rig = await useTurns('redis', [...ownClass, '-P', 'solo'])
   expect(await rig.launch('dry', '--dry-run').closed).toBe(0)
   expect(rig.read('signals')).toEqual([])
   const worker = await rig.start('one')
@@ -110,9 +110,12 @@ test('a scheduler class that crashes is reported and started again, and --dry-ru
   await rig.waitForFiring(1)
 }, 400_000)
 
-async function useStored(broker: 'redis' | 'rabbitmq', variables: object) {
+async function useStored(broker: 'redis' | 'rabbitmq', pool: string, variables: object) {
   const python = ensureSideEnvironment('beat', [join(import.meta.dirname, 'beat-requirements.txt')])
-  const rig = await useTurns(broker, ['-A', 'turns_stored'], { CELERIAC_PYTHON: python, ...variables })
+  const rig = await useTurns(broker, ['-A', 'turns_stored', '-P', pool], {
+    CELERIAC_PYTHON: python,
+    ...variables,
+  })
   /** A new entry is due at once. */
   const save = (name: string, { label = name, seconds = 3_600, isEnabled = true } = {}) =>
     promisify(execFile)(python, ['turns_stored.py', JSON.stringify([name, label, seconds, isEnabled])], {
@@ -150,7 +153,10 @@ test("django-celery-beat's entries fire once through edits, takeovers and an out
   const database = await createTestDatabase({ isMigrated: false })
   const { proxy, url } = await TcpProxy.before(database.url)
   onTestFinished(() => proxy.close().then(() => database.drop()))
-  const rig = await useStored('rabbitmq', { DJANGO_SETTINGS_MODULE: 'turns_settings', TURNS_DATABASE: url })
+  const rig = await useStored('rabbitmq', 'prefork', {
+    DJANGO_SETTINGS_MODULE: 'turns_settings',
+    TURNS_DATABASE: url,
+  })
   await playEditsAndTakeovers(rig)
 
   await rig.save('outage')
@@ -167,5 +173,5 @@ test("django-celery-beat's entries fire once through edits, takeovers and an out
 }, 900_000)
 
 test("RedBeat's entries fire once through edits and takeovers, whatever its lock's timeout", async () => {
-  await playEditsAndTakeovers(await useStored('redis', {}))
+  await playEditsAndTakeovers(await useStored('redis', 'gevent', {}))
 }, 900_000)

@@ -8,6 +8,8 @@ from datetime import UTC, datetime, timedelta
 from shop import SETUP, app, wait_for_mark
 from turns import Noting, write
 
+YESTERDAY = datetime.now(UTC) - timedelta(days=1)
+
 app.conf.beat_schedule = {}
 app.conf.beat_scheduler = "turns_stored:Scheduler"
 app.conf.beat_max_loop_interval = 0.2
@@ -33,7 +35,7 @@ if "DJANGO_SETTINGS_MODULE" in os.environ:
             every=seconds, period="seconds"
         )
         fields = {"interval": interval, "args": json.dumps([label]), "enabled": enabled}
-        overdue = {"task": "fired", "last_run_at": datetime.now(UTC) - timedelta(1)}
+        overdue = {"task": "fired", "last_run_at": YESTERDAY}
         PeriodicTask.objects.update_or_create(
             name=name, defaults=fields, create_defaults={**fields, **overdue}
         )
@@ -51,9 +53,8 @@ else:
         pass
 
     def save(name, label, seconds, enabled):
-        RedBeatSchedulerEntry(
-            name, "fired", seconds, args=[label], enabled=enabled, app=app
-        ).save()
+        fields = {"args": [label], "enabled": enabled, "last_run_at": YESTERDAY}
+        RedBeatSchedulerEntry(name, "fired", seconds, app=app, **fields).save()
 
 
 if __name__ == "__main__":
