@@ -30,7 +30,9 @@ class SpecialEntries(ConfiguredEntries):
 
     def setup_schedule(self) -> None:
         super().setup_schedule()
-        self.schedule = {name: entry for name, entry in self.schedule.items() if not _is_plain(entry.schedule)}
+        for name, entry in list(self.schedule.items()):
+            if _is_plain(entry.schedule):
+                del self.schedule[name]
 
 
 def find_scheduler(app: Any, given: str | None) -> Any:
