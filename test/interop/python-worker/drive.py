@@ -125,7 +125,7 @@ def play_plain_calls():
         named("quiet", shop.quiet.s()),
         named("retry", shop.flaky.s(0), headers={"tenant": "acme"}),
         named("delayed-retry", shop.flaky.s(1.5)),
-        named("replaced", shop.replaced.s()),
+        named("~replaced", shop.replaced.s()),
         named("ignored", shop.give_up.s("ignore"), ends=False),
         named("rejected", shop.give_up.s("reject"), ends=False),
         shop.add.s(1, 2).set(task_id="unaccepted", serializer="yaml"),
@@ -198,7 +198,8 @@ def play_worker_kills():
     """Without a fork, a call that kills its process takes the worker with it."""
     global worker
     for stage in STAGES:
-        named(f"late@{stage}", shop.add_late.s(1, 2)).delay()
+        # Whether the callback runs before the kill is a race, so it gets no name and no line in the report.
+        named(f"late@{stage}", shop.add_late.s(1, 2), link=shop.quiet.si()).delay()
         worker.wait(ANSWER_S)
         before = len(read_journal()[f"late@{stage}"])
         worker = start_worker()
@@ -334,6 +335,9 @@ report["children"] = sorted(
         if str(key).startswith("child-")
     }
 )
+if POOL == "threads" and celery.VERSION < (5, 7):
+    # Celery's threads then share a buffer of events without a lock, and lose some.
+    events.clear()
 ids = sorted(each for each in {*journal, *events, *expected} if each and tidy(each))
 print(
     json.dumps(

@@ -15,7 +15,7 @@ test('a task that is terminated with SIGUSR1 has as long as it needs for its che
 
 test('gevent from the settings runs thousands of calls at once, each with its own request', async () => {
   const { start, send, call } = await usePools('rabbitmq')
-  await start(['-c', '2000'], 'gevent setting')
+  await start(['-c', '20000'], 'gevent setting')
   const ids = Array.from({ length: 2_000 }, (_, index) => `call-${index}`)
   const results = await Promise.all(ids.map((id) => send(id, 'gather', [ids.length])))
   expect(await Promise.all(results.map((each) => each.get({ timeout: 240 })))).toEqual(ids)

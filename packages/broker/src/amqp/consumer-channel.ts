@@ -60,7 +60,9 @@ export class ConsumerChannel {
     const channel = await session.openChannel()
     const consumer = new ConsumerChannel(channel, options)
     try {
-      if (options.prefetch > 0 && options.noAck !== true) await channel.prefetch(options.prefetch)
+      // AMQP has 16 bits for the count, and a gevent pool can ask for more.
+      if (options.prefetch > 0 && options.noAck !== true)
+        await channel.prefetch(Math.min(options.prefetch, 65_535))
       const { consumerTag } = await channel.consume(options.queue, (message) => consumer.#receive(message), {
         noAck: options.noAck ?? false,
       })

@@ -171,6 +171,8 @@ export class UnforkedPool implements TaskPool {
     if (this.#running.size > 0) this.#parent.killPrograms()
     for (const id of this.#running.keys()) this.#end(id, { kind: 'lost', detail: 'its process has ended' })
     void this.stop()
+    // A process that a task has forked may hold the connection open.
+    this.#socket?.destroy()
   }
 }
 

@@ -72,14 +72,17 @@ class Parent:
         self._worker.hub.add_reader(self._link.fileno(), self._answer_all)
         if self._calls is None:
             self._watch_children()
-            self._run_hub(lambda: False)
+            try:
+                self._run_hub(lambda: False)
+            finally:
+                # billiard would wait for them at the exit.
+                for child in self._children.values():
+                    os.kill(child.pid, signal.SIGKILL)
         else:
             # The main thread goes over to the calls, but only when receivers of `worker_ready` have prepared them.
             self._run_hub(lambda: self._is_ready)
             if self._is_open:
                 self._serve_unforked(self._calls)
-        for child in self._children.values():
-            os.kill(child.pid, signal.SIGKILL)
         self._shut_down()
 
     def _run_hub(self, is_done: Callable[[], bool]) -> None:

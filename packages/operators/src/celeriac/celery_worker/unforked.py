@@ -6,10 +6,10 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from celery.app.trace import build_tracer
+from celery.app import trace
 from celery.exceptions import WorkerShutdown, WorkerTerminate
 
-from ..runtime.frames import Connection
+from ..runtime.frames import Connection, encode
 from . import Frame
 from .requests import Requests
 
@@ -33,7 +33,8 @@ class UnforkedCalls:
         """Gives each call to the pool, until Node.js closes the connection."""
         app, pool = self._worker.app, self._worker.pool
         for name, task in app.tasks.items():
-            task.__trace__ = build_tracer(name, task, app.loader, self._worker.hostname, app=app)
+            # Sentry and other agents replace this function when the application is imported.
+            task.__trace__ = trace.build_tracer(name, task, app.loader, self._worker.hostname, app=app)
         pool.start()
         with contextlib.suppress(ConnectionError):
             while (frame := link.receive()) is not None:
@@ -50,16 +51,16 @@ class UnforkedCalls:
         try:
             self._running[job] = _find_greenlet() if self._worker.pool.is_green else None
             try:
-                kind, fields = "end", {"end": self._requests.run(frame)}
+                answer = encode("end", job=job, end=self._requests.run(frame))
             finally:
                 del self._running[job]
         except BaseException as error:
             # The task has called `sys.exit`, or its greenlet was killed. Other calls go on.
-            kind, fields = "lost", {"detail": type(error).__name__}
+            answer = encode("lost", job=job, detail=type(error).__name__)
             if isinstance(error, (WorkerShutdown, WorkerTerminate)):
                 self._stop_worker()
         with self._sending, contextlib.suppress(ConnectionError):
-            link.send(kind, job=job, **fields)
+            link.stream.sendall(answer)
 
     def _kill(self, job: int) -> None:
         from gevent import get_hub
