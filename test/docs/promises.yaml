@@ -86,6 +86,7 @@ pages:
         tests:
           - packages/queue/test/app/calling.test.ts > a call that the broker did not confirm is sent again under its id
           - packages/queue/test/app/connection.itest.ts > of calls that are made while the connection is cut again and again none is lost
+          - test/interop/python-worker/pools.interop.ts > prefork replaces a slow first child, awaits coroutines, confirms sends, and ends programs with their call
       - says: [A Redis failover]
         tests:
           - test/interop/redis-sentinel.journey.ts > work goes on after a Sentinel failover, %s TLS

@@ -17,6 +17,8 @@ interface ForkListener {
 /** Receivers of `worker_shutdown` and `worker_process_shutdown` get this long. */
 export const farewellMs = 10_000
 
+const ignoreSignal = (): void => {}
+
 /** The Python process that has imported the application. It forks the children, and speaks for calls that have none. */
 export class CeleryParent {
   /** Resolves with how the process has ended. */
@@ -52,8 +54,10 @@ export class CeleryParent {
     this.#server = server
     this.#process = child
     this.ended = ended
-    // Celery prints its stacks at this signal. Without a listener, Node.js would open its debugger.
-    process.on('SIGUSR1', () => this.isAlive && child.kill('SIGUSR1'))
+    // Celery prints its stacks at this signal. Without a listener, even between two parents, Node.js would open its debugger.
+    const printStacks = (): unknown => this.isAlive && child.kill('SIGUSR1')
+    process.on('SIGUSR1', printStacks).off('SIGUSR1', ignoreSignal).on('SIGUSR1', ignoreSignal)
+    void ended.then(() => process.off('SIGUSR1', printStacks))
     this.manifest = new Promise((resolve, reject) => this.#asked.push({ resolve, reject })).then(
       parseManifest,
     )
