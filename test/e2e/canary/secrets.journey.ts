@@ -91,8 +91,7 @@ async function untilReported({ admin }: Scene): Promise<void> {
     const held = { name: expect.stringContaining('.fetches'), state: 'running' }
     expect(open).toMatchObject([held, held])
     expect(await list('notifications')).not.toContainEqual(expect.objectContaining({ attempts: 0 }))
-    // One is unreadable, and the other has invalid arguments.
-    expect(await list('parked-messages')).toHaveLength(2)
+    expect(await list('parked-messages')).toMatchObject([{ type: 'sensitive.returns' }])
   })
 }
 
