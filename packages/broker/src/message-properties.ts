@@ -17,8 +17,18 @@ const copyHeaders = (headers: JsonObject): JsonObject => {
  * persistence, the priority, the time to live and the headers.
  */
 export function identityOf(source: MessageProperties): MessageProperties {
-  const { contentType, contentEncoding, correlationId, replyTo, messageId, type, appId } = source
-  return defined({ contentType, contentEncoding, correlationId, replyTo, messageId, type, appId })
+  const { contentType, contentEncoding, correlationId, replyTo, messageId, type, appId, otherProperties } =
+    source
+  return defined({
+    contentType,
+    contentEncoding,
+    correlationId,
+    replyTo,
+    messageId,
+    type,
+    appId,
+    otherProperties,
+  })
 }
 
 /** Copies the properties, because a change by the publisher or by one consumer must not reach another. */

@@ -13,6 +13,7 @@ export function encodeEnvelope(message: OutgoingMessage): string {
     'content-type': message.contentType,
     headers: message.headers ?? {},
     properties: {
+      ...message.otherProperties,
       correlation_id: message.correlationId,
       reply_to: message.replyTo,
       message_id: message.messageId,
@@ -68,6 +69,20 @@ export function readEnvelope(target: Mutable<ReceivedMessage>, bytes: Buffer): n
   return typeof expiresAt === 'number' ? expiresAt : Infinity
 }
 
+const knownProperties: ReadonlySet<string> = new Set([
+  'correlation_id',
+  'reply_to',
+  'message_id',
+  'type',
+  'app_id',
+  'priority',
+  'expiration',
+  'delivery_mode',
+  'delivery_info',
+  'body_encoding',
+  'delivery_tag',
+])
+
 function readProperties(target: Mutable<ReceivedMessage>, properties: Table): void {
   const {
     correlation_id: correlationId,
@@ -84,6 +99,9 @@ function readProperties(target: Mutable<ReceivedMessage>, properties: Table): vo
   if (typeof priority === 'number') target.priority = priority
   if (typeof expiration === 'string' && /^\d+$/.test(expiration)) target.expirationMs = Number(expiration)
   target.persistent = properties['delivery_mode'] === 2
+  const others = Object.keys(properties).filter((name) => !knownProperties.has(name))
+  if (others.length > 0)
+    target.otherProperties = Object.fromEntries(others.map((name) => [name, properties[name] as JsonValue]))
   if (!isTable(info)) return
   if (typeof info['exchange'] === 'string') target.exchange = info['exchange']
   if (typeof info['routing_key'] === 'string') target.routingKey = info['routing_key']

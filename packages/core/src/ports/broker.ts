@@ -11,6 +11,8 @@ export interface MessageProperties {
   readonly messageId?: string
   readonly type?: string
   readonly appId?: string
+  /** On Redis, kombu sends any further option of `apply_async` as a property. AMQP has no place for those. */
+  readonly otherProperties?: Readonly<Record<string, JsonValue>>
   readonly priority?: number
   readonly persistent?: boolean
   /** Time to live in the queue, in milliseconds. */

@@ -81,6 +81,7 @@ function describeMessage(delivery: Delivery): object {
     content_encoding: delivery.contentEncoding,
     headers,
     properties: {
+      ...delivery.otherProperties,
       correlation_id: delivery.correlationId,
       reply_to: delivery.replyTo,
       priority: delivery.priority,
