@@ -56,14 +56,18 @@ test('a call of a new task, or with a new argument, waits for the next release',
   expect(await Promise.all(results.map((each) => each.get({ timeout: 120 })))).toEqual(['waved', 'dr ann'])
 })
 
-test('what the worker cannot do is refused at the start, by name', async () => {
-  const worker = (await useProbes('redis')).launch([], { PROBES_FAULT: 'settings' })
+test('what the worker cannot do is refused at the start, all in one message', async () => {
+  const worker = (await useProbes('redis')).launch(['-B'], { PROBES_FAULT: 'settings' })
   expect(await worker.closed).toBe(78)
   for (const name of [
     'pool celery.concurrency.base',
     'Audit',
     'Strategy of the task charge',
     'worker_consumer',
+    'the tag tennant',
+    'the beat scheduler shop:Missing',
+    'polling',
+    'the option no_ack',
   ])
     expect(worker.output).toContain(name)
 })

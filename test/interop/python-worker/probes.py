@@ -94,6 +94,10 @@ if fault == "settings":
         worker_pool="celery.concurrency.base:BasePool", worker_consumer="shop:Consumer"
     )
     charge.Strategy = "shop:strategy"
+    charge.celeriac = {"tags": ["tennant"]}
+    app.conf.beat_scheduler = "shop:Missing"
+    app.conf.broker_transport_options["polling"] = 1
+    app.conf.task_queues[1].no_ack = True
 if fault == "broker":
     app.conf.broker_url = "memory://"
 if fault == "option":

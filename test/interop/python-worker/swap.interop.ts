@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { Celeriac } from '@celeriac/tasks'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { cliPath } from '../../support/processes.ts'
+import { python } from '../stock-celery.ts'
 import { patiently, useProbes } from './probe-rig.ts'
 
 test("Celery's command line works with only the program changed, also for two workers of one host", async () => {
@@ -28,19 +29,21 @@ test("Celery's command line works with only the program changed, also for two wo
       ],
       { PYTHONPATH: import.meta.dirname },
     )
-  const result = await app.sendTask('surroundings', [], { tenant: 'acme' })
+  expect(await run(python, ['swap.py']).closed).toBe(0)
+  const result = app.result('reported')
 
   const check = launch('one', '--dry-run', '--purge', '--pidfile', '%n.pid')
   expect(await check.closed).toBe(0)
   expect(check.output).toMatch(/worker one@\S+ can run \d+ tasks from .*celery.*; nothing was consumed/)
   expect(await app.queue('celery').counts()).toMatchObject({ waiting: 1 })
-  expect(existsSync(pidFile)).toBe(false)
+  expect([pidFile, join(folder, 'cleaned')].filter((path) => existsSync(path))).toEqual([])
 
   writeFileSync(pidFile, '')
   const workers = ['one', 'two'].map((name) => launch(name, '--pidfile', '%n.pid', '--umask', '027'))
   for (const each of workers)
     await vi.waitFor(() => expect(each.output).toContain('is ready, metrics'), patiently)
-  await expect(result.get({ timeout: 120 })).rejects.toThrow(`0o27 ${folder}`)
+  await expect(result.get({ timeout: 120 })).rejects.toThrow(`0o27 ${folder} ann`)
+  expect(existsSync(join(folder, 'cleaned'))).toBe(true)
   const onBroker = new Celeriac({ broker: names.broker })
   onTestFinished(() => onBroker.stop())
   const findFailure = async () => (await onBroker.failures({ tag: 'tenant:acme' }).next()).value

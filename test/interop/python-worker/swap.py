@@ -2,9 +2,27 @@
 
 import os
 
-from shop import app
+from celery import bootsteps, signals
+from shop import FOLDER, app
 
 
-@app.task(name="surroundings", celeriac={"tags": ["tenant"]})
-def surroundings(*, tenant):
-    raise LookupError(f"{oct(os.umask(0))} {os.getcwd()}")
+@app.task(name="surroundings", bind=True, celeriac={"tags": ["tenant"], "concurrency": {"max": 1}})
+def surroundings(self, *, tenant):
+    raise LookupError(f"{oct(os.umask(0))} {os.getcwd()} {self.request.properties['user']}")
+
+
+@signals.worker_init.connect
+def clean_up(**_):
+    (FOLDER / "cleaned").touch()
+
+
+class Liveness(bootsteps.StartStopStep):
+    def __init__(self, parent, **options):
+        clean_up()
+
+
+app.steps["worker"].add(Liveness)
+
+if __name__ == "__main__":
+    # Redis carries an option that Celery does not know as a property of the message.
+    surroundings.apply_async(kwargs={"tenant": "acme"}, task_id="reported", countdown=1, user="ann")

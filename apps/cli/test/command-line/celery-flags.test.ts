@@ -36,10 +36,6 @@ test("flags reach Celery's worker with the values and other names that Celery ta
   })
 })
 
-test('a dry run purges nothing', () => {
-  expect(toCeleryOptions({ discard: true, dryRun: true }, {}, unset)).toEqual({})
-})
-
 test.each([
   ['', '%n-%h.pid', `celery-${hostname()}.pid`],
   ['mail@%h', '/run/%n%I.pid', '/run/mail.pid'],

@@ -1,7 +1,7 @@
 /** Turns the manifest of a Celery application into the plain tasks of a worker. */
-import { checkRedisQueues, isRedisUrl } from '@celeriac/broker'
+import { buildTopology, checkRedisQueues, createBroker, isRedisUrl } from '@celeriac/broker'
 import { defined, readTask, type MessageCodec } from '@celeriac/celery'
-import { messageOf, type JsonValue } from '@celeriac/core'
+import { isAppError, messageOf, type JsonValue } from '@celeriac/core'
 import { Celeriac, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
 import { tasksPerSecond, unreadBody, type AppLimits } from '@celeriac/queue/worker'
 import type { Logger } from '@celeriac/runtime'
@@ -33,11 +33,17 @@ export async function describeCeleryTasks(
 ): Promise<CeleryTasks> {
   const manifest = await parent.manifest
   const { broker_url: broker, delivery } = manifest
-  checkManifest(manifest, prefix)
   for (const warning of manifest.warnings) logger.warn(warning)
-  const isRedis = isRedisUrl(broker)
   const declarations = declareQueues(manifest.queues)
-  if (isRedis) checkRedisQueues(manifest.consumed.flatMap((name) => declarations.get(name) ?? []))
+  const problems = [...manifest.problems, ...listProblems(manifest, prefix)]
+  const consumed = manifest.consumed.flatMap((name) => declarations.get(name) ?? [])
+  if (isRedisUrl(broker)) problems.push(...catchProblem(() => checkRedisQueues(consumed)))
+  // Making a broker checks its URL, and connects to nothing.
+  const topology = buildTopology({ prefix })
+  const urlProblems = catchProblem(() =>
+    createBroker({ url: broker, topology, name: manifest.hostname, logger }),
+  )
+  if (urlProblems.length > 0) throw refusal([...problems, ...urlProblems])
   const base = await new Celeriac({
     broker,
     prefix,
@@ -54,7 +60,7 @@ export async function describeCeleryTasks(
     }),
   }).forWorker()
   const limits = base.limits as AppLimits
-  const problems = addLimits(manifest, limits)
+  problems.push(...addLimits(manifest, limits))
   if (problems.length > 0) throw refusal(problems)
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
   const names = [...tasks.keys()].toSorted()
@@ -108,7 +114,17 @@ export async function describeCeleryTasks(
   }
 }
 
-function checkManifest(manifest: Manifest, prefix: string): void {
+function catchProblem(check: () => unknown): string[] {
+  try {
+    check()
+    return []
+  } catch (error) {
+    if (isAppError(error) && error.code === 'CONFIG_INVALID') return [error.message]
+    throw error
+  }
+}
+
+function listProblems(manifest: Manifest, prefix: string): string[] {
   const problems: string[] = []
   for (const [setting, expected] of [
     ['control_exchange', `${prefix}celery`],
@@ -126,7 +142,7 @@ function checkManifest(manifest: Manifest, prefix: string): void {
       problems.push(`the rate_limit of the task ${name} is invalid: ${messageOf(error)}`)
     }
   }
-  if (problems.length > 0) throw refusal(problems)
+  return problems
 }
 
 function registerTask(described: ManifestTask): RegisteredTask {

@@ -115,6 +115,8 @@ const manifestSchema = z.object({
     .nullable(),
   timezone: z.string(),
   commands: z.array(z.string()),
+  /** Each of these stops the start. */
+  problems: z.array(z.string()),
   warnings: z.array(z.string()),
 })
 
@@ -130,10 +132,9 @@ export function parseManifest(given: unknown): Manifest {
   const parsed = manifestSchema.safeParse(given)
   if (parsed.success) return parsed.data
   const lists = given as Record<PropertyKey, Record<PropertyKey, { name?: string } | undefined> | undefined>
-  throw refusal(
-    parsed.error.issues.map(({ path: [list = '', index = '', ...rest], message }) => {
-      const place = [list, lists[list]?.[index]?.name ?? index, ...rest].filter((part) => part !== '')
-      return `${place.join('.')}: ${message}`
-    }),
-  )
+  const invalid = parsed.error.issues.map(({ path: [list = '', index = '', ...rest], message }) => {
+    const place = [list, lists[list]?.[index]?.name ?? index, ...rest].filter((part) => part !== '')
+    return `${place.join('.')}: ${message}`
+  })
+  throw refusal([...(given as Pick<Manifest, 'problems'>).problems, ...invalid])
 }

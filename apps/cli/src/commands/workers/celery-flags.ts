@@ -114,7 +114,7 @@ export function toCeleryOptions(flags: Values, config: Values, origins: Values):
   const aliases = { schedule: scheduleFilename, purge: discard, taskEvents: events }
   for (const [name, value] of Object.entries(aliases)) add(name, value)
   if (color === false) add('noColor', true)
-  if (flags['dryRun'] === true) given['purge'] = undefined
+  add('dryRun', flags['dryRun'])
   return { ...given, pool_cls: flags['pool'] } as JsonObject
 }
 

@@ -1,10 +1,12 @@
 """The Python side of `celeriac worker -A`, which imports no library but Celery. `frames.ts` has the protocol."""
 
+import contextlib
 import json
 import os
 import signal
 import sys
 import traceback
+from collections.abc import Iterator
 from typing import Any
 
 from ..runtime.frames import Connection
@@ -15,6 +17,17 @@ Frame = dict[str, Any]
 
 class Refusal(Exception):
     """Its arguments are the problems, one sentence each."""
+
+
+class Problems(list[str]):
+    """The start goes on after a problem, so that one message can name them all."""
+
+    @contextlib.contextmanager
+    def collect(self) -> Iterator[None]:
+        try:
+            yield
+        except Refusal as refusal:
+            self.extend(refusal.args)
 
 
 def main() -> None:

@@ -7,6 +7,7 @@ from typing import Any
 from celery import Celery, signals
 from celery.app.defaults import DEFAULTS
 from celery.app.utils import find_app
+from celery.concurrency import prefork
 from celery.exceptions import ImproperlyConfigured, SecurityError
 from celery.utils.imports import qualname
 from celery.utils.nodenames import default_nodename, host_format
@@ -18,7 +19,7 @@ from ..history.chords import hook_failed_chords
 from ..history.policies import Policies
 from ..history.reused_ids import hook_reused_ids
 from ..history.sensitive_calls import SensitiveCalls
-from . import Frame, Refusal
+from . import Frame, Problems, Refusal
 from .bootsteps import list_refused_steps
 from .pools import describe_refusal, find_pool_class, name_pool
 
@@ -33,13 +34,19 @@ REFUSED_SETTINGS = {
     "broker_transport": "name the transport in broker_url",
     **{f"broker_{part}": "put it into broker_url" for part in ("host", "port", "user", "password", "vhost")},
 }
+# With these options, Celery's worker would build its own beat, or purge before the start is known to succeed.
+_OWN_OPTIONS = ("beat", "scheduler", "schedule", "purge", "dry_run")
 
 
-def load_worker(setup: Frame) -> Any:
+def load_worker(setup: Frame, problems: Problems) -> Any:
     """Builds Celery's own worker, which sends the signals of a start, but starts neither its pool nor its consumer."""
     app = find_app(setup["app"])
     if not isinstance(app, Celery):
         raise Refusal("it is not a Celery application")
+
+    is_dry_run = setup["options"].get("dry_run", False)
+    if is_dry_run:
+        _mute_start_signals()
 
     class Worker(app.Worker):  # type: ignore[misc, name-defined]
         def on_init_blueprint(self) -> None:
@@ -47,9 +54,9 @@ def load_worker(setup: Frame) -> Any:
             steps = app.steps["consumer"]
             # Node.js records the calls, so the history's plugin must not.
             steps -= {step for step in steps if step.__module__.startswith("celeriac.history")}
-            problems = list(_find_problems(self))
-            if problems:
-                raise Refusal(*problems)
+            problems.extend(_find_problems(self))
+            if problems or is_dry_run:
+                _use_stock_parts(self)
             super().on_init_blueprint()
 
         def install_platform_tweaks(self, worker: Any) -> None:
@@ -57,9 +64,10 @@ def load_worker(setup: Frame) -> Any:
             if app.IS_macOS:
                 self.macOS_proxy_detection_workaround()
 
-    # With these options, Celery's worker would build its own beat.
-    options = {name: value for name, value in setup["options"].items() if name not in ("beat", "scheduler", "schedule")}
-    options["pool"] = find_pool_class(app, options.pop("pool_cls", None), setup)
+    options = {name: value for name, value in setup["options"].items() if name not in _OWN_OPTIONS}
+    options["pool"] = "prefork"
+    with problems.collect():
+        options["pool"] = find_pool_class(app, options.pop("pool_cls", None), setup)
     if options.pop("disable_prefetch", False):
         app.conf.worker_disable_prefetch = True
     hostname = host_format(default_nodename(options.pop("hostname", None)))
@@ -72,6 +80,21 @@ def load_worker(setup: Frame) -> Any:
     hook_chord_rules(app)
     hook_reused_ids(app)
     return worker
+
+
+def _mute_start_signals() -> None:
+    """A dry run may happen beside the real worker, and their receivers take locks or clean up after an earlier one."""
+    for signal in (signals.celeryd_init, signals.celeryd_after_setup, signals.worker_init):
+        # Modules that are imported later would still connect theirs.
+        signal.send = lambda *_, **__: []
+
+
+def _use_stock_parts(worker: Any) -> None:
+    """This worker will never start. Even building a bootstep can remove the liveness file of another."""
+    for steps in worker.app.steps.values():
+        steps.clear()
+    worker.pool_cls = prefork.TaskPool
+    worker.consumer_cls, worker.autoscaler_cls = DEFAULTS["worker_consumer"], DEFAULTS["worker_autoscaler"]
 
 
 def _prepare_history(app: Any) -> Policies:
@@ -106,8 +129,6 @@ def list_own_commands() -> list[str]:
 
 
 def list_warnings(app: Any) -> Iterator[str]:
-    for name in list_own_commands():
-        yield f"the control command {name} can use state.app, but state.consumer does not run in this worker"
     for name, task in sorted(app.tasks.items()):
         # Celery accepts any option, so a misplaced limit would go unnoticed.
         for key in (key for key, value in vars(type(task)).items() if isinstance(value, dict) and key != "celeriac"):

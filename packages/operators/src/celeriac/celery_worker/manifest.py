@@ -11,7 +11,7 @@ from kombu.serialization import prepare_accept_content
 from kombu.transport.base import to_rabbitmq_queue_arguments
 
 from ..runtime.signatures import read_signature
-from . import Frame, Refusal
+from . import Frame, Problems
 from .application import list_own_commands, list_warnings
 from .beat import Beat
 from .brokers import find_backend_store, find_broker_url
@@ -21,14 +21,14 @@ from .pools import name_pool
 _QUEUE_LIMITS = ("expires", "message_ttl", "max_length", "max_length_bytes", "max_priority")
 
 
-def describe_worker(worker: Any, beat: Beat | None) -> Frame:
+def describe_worker(worker: Any, beat: Beat | None, problems: Problems) -> Frame:
     app, conf = worker.app, worker.app.conf
-    broker_url = find_broker_url(conf)
+    broker_url = "amqp://localhost"  # It stands in for a refused one.
+    with problems.collect():
+        broker_url = find_broker_url(conf)
     is_amqp = broker_url.startswith("amqp")
     consumed = _find_consumed(app)
-    problems = [problem for queue in consumed.values() for problem in _check_queue(queue, is_amqp)]
-    if problems:
-        raise Refusal(*problems)
+    problems.extend(problem for queue in consumed.values() for problem in _check_queue(queue, is_amqp))
     queues = [queue for queue in {**app.amqp.queues, **consumed}.values() if not any(_check_queue(queue, is_amqp))]
     backend = find_backend_store(app) if is_amqp and not conf.get("celeriac_limit_store") else None
     return {
@@ -60,6 +60,7 @@ def describe_worker(worker: Any, beat: Beat | None) -> Frame:
         "tasks": [_describe_task(task, worker) for task in app.tasks.values()],
         "beat": beat.describe() if beat else None,
         "timezone": str(app.timezone),
+        "problems": problems,
         "warnings": [*list_warnings(app), *(beat.list_warnings() if beat else ())],
         # These answers need the application's own objects.
         "commands": ["conf", "dump_conf", "report", *list_own_commands()],

@@ -21,7 +21,7 @@ from celery.worker import state
 from celery.worker.control import Panel
 
 from ..runtime.frames import MAX_RESULT_BYTES, Connection
-from . import Frame, Refusal, connect
+from . import Frame, Problems, Refusal, connect
 from .application import load_worker
 from .beat import Beat
 from .bootsteps import Bootsteps
@@ -38,10 +38,8 @@ logger = logging.getLogger("celery.worker")
 
 class Parent:
     def __init__(self, link: Connection, setup: Frame) -> None:
-        fires, scheduler = (setup["options"].get(name) for name in ("beat", "scheduler"))
-        self._worker = load_worker(setup)
-        beat = Beat(self._worker.app, scheduler) if fires else None
-        link.send("answer", limit=MAX_RESULT_BYTES, value=describe_worker(self._worker, beat))
+        self._worker, beat, manifest = _load(setup)
+        link.send("answer", limit=MAX_RESULT_BYTES, value=manifest)
         self._link = link
         self._setup = setup
         self._children: dict[str, Any] = {}
@@ -145,6 +143,8 @@ class Parent:
 
     def _start(self, _frame: Frame) -> None:
         """A dry run never gets here."""
+        if self._setup["options"].get("purge"):
+            self._worker.purge_messages()
         _confirm_publishing(self._worker.app)
         await_coroutines(self._worker.app, is_green=self._worker.pool.is_green)
         self._steps.start(self._worker)
@@ -206,6 +206,23 @@ class Parent:
         with forget_revocations(frame["arguments"]["task_id"] if frame["method"] == "revoke" else ()):
             answer = Panel.data[frame["method"]](panel, **frame["arguments"])
         return json.loads(json.dumps(answer, default=str, skipkeys=True), parse_constant=str)
+
+
+def _load(setup: Frame) -> tuple[Any, Beat | None, Frame]:
+    """Node.js adds its own problems to those in the manifest."""
+    problems, beat = Problems(), None
+    try:
+        with problems.collect():
+            worker = load_worker(setup, problems)
+            with problems.collect():
+                if setup["options"].get("beat"):
+                    beat = Beat(worker.app, setup["options"].get("scheduler"))
+            return worker, beat, describe_worker(worker, beat, problems)
+    except Exception:
+        # After a problem, this error is probably only its consequence.
+        if not problems:
+            raise
+    raise Refusal(*problems)
 
 
 def _confirm_publishing(app: Any) -> None:
