@@ -8,7 +8,7 @@ import time
 from concurrent.futures import ProcessPoolExecutor
 
 from celery import Task, bootsteps, signals
-from celery.exceptions import SoftTimeLimitExceeded
+from celery.exceptions import SoftTimeLimitExceeded, WorkerShutdown
 from kombu import Queue
 from kombu.exceptions import OperationalError
 from shop import FOLDER, PREFIX, app, wait_for_mark
@@ -108,6 +108,18 @@ def send_to_full_queue():
     finally:
         with app.connection() as connection:
             queue(connection.default_channel).delete()
+
+
+@app.task(name="use_joblib")
+def use_joblib():
+    from joblib import Parallel, delayed
+
+    return os.getpid() not in Parallel(2)(delayed(os.getpid)() for _ in range(2))
+
+
+@app.task(name="shut_down")
+def shut_down():
+    raise WorkerShutdown
 
 
 @app.task(name="leave")

@@ -93,3 +93,19 @@ test('a call is confirmed even if the application has used its connections at im
   await start(['-P', 'threads'], 'early connection')
   expect(await call('refused', 'send_to_full_queue')).toContain('MessageNacked')
 }, 300_000)
+
+test('joblib uses other processes in a child of prefork', async () => {
+  const { start, call } = await usePools('redis')
+  await start([])
+  expect(await call('joblib', 'use_joblib')).toBe(true)
+}, 300_000)
+
+test('the pool gevent grows on command, and a task can shut its worker down', async () => {
+  const { app, start, call } = await usePools('redis')
+  const worker = await start(['-P', 'gevent'])
+  await app.control.request('pool_grow', { n: 2 }, { limit: 1, timeout: 120 })
+  const ids = ['a', 'b', 'c']
+  expect(await Promise.all(ids.map((id) => call(id, 'gather', [3])))).toEqual(ids)
+  expect(await call('last', 'shut_down')).toContain('WorkerLostError')
+  expect(await worker.closed).toBe(0)
+}, 300_000)
