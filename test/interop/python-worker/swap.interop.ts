@@ -42,7 +42,9 @@ test("Celery's command line works with only the program changed, also for two wo
   const workers = ['one', 'two'].map((name) => launch(name, '--pidfile', '%n.pid', '--umask', '027'))
   for (const each of workers)
     await vi.waitFor(() => expect(each.output).toContain('is ready, metrics'), patiently)
-  await expect(result.get({ timeout: 120 })).rejects.toThrow(`0o27 ${folder} ann`)
+  await expect(result.get({ timeout: 120 })).rejects.toThrow(
+    `0o27 ${folder} UUID('00000000-0000-0000-0000-000000000001') datetime.date(2027, 1, 2)`,
+  )
   expect(existsSync(join(folder, 'cleaned'))).toBe(true)
   const onBroker = new Celeriac({ broker: names.broker })
   onTestFinished(() => onBroker.stop())

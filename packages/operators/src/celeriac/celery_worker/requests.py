@@ -1,6 +1,7 @@
 """Gives a message to the task's own `Request`, and notes what that tells the broker and the monitors."""
 
 import contextlib
+import json
 import logging
 import os
 import signal
@@ -20,6 +21,7 @@ from celery.worker.strategy import hybrid_to_proto2, proto1_to_proto2
 from kombu.exceptions import ContentDisallowed, DecodeError
 from kombu.message import Message
 from kombu.serialization import prepare_accept_content
+from kombu.utils.json import loads
 
 from . import Frame
 from .endings import Ending, capture_error, unwrap_error
@@ -123,11 +125,22 @@ def forget_revocations(ids: Iterable[str]) -> Iterator[None]:
             state.revoked.discard(each)
 
 
+def _restore_types(fields: Frame) -> Frame:
+    """On Redis, kombu writes a UUID, date or decimal in a header or property as a tagged object."""
+    text = json.dumps(fields)
+    try:
+        return loads(text) if "__type__" in text else fields  # type: ignore[no-untyped-call]
+    except Exception:
+        logger.exception("A header has a tagged value that cannot be read, so all are left as they came")
+        return fields
+
+
 class Requests:
     def __init__(self, worker: Any) -> None:
         self._pool = InPlacePool()
         self._worker = worker
         self._accept = prepare_accept_content(worker.app.conf.accept_content)  # type: ignore[no-untyped-call]
+        self._is_on_redis = worker.app.connection_for_read().transport.driver_type == "redis"
         self._classes: dict[str, Any] = {}
         self._events = worker.consumer.event_dispatcher = ConsumerEvents(worker.hostname)
 
@@ -146,7 +159,8 @@ class Requests:
     def _handle(self, frame: Frame, act: Callable[[Ending, Frame], None], after_fault: str) -> Frame:
         ending = Ending(self._worker.celeriac_policies, is_unread=frame.get("isUnread", False))
         ending.time_limit = frame.get("timeLimit")
-        message = Delivered(frame["raw"], **frame["message"], accept=self._accept)  # type: ignore[no-untyped-call]
+        fields = _restore_types(frame["message"]) if self._is_on_redis else frame["message"]
+        message = Delivered(frame["raw"], **fields, accept=self._accept)  # type: ignore[no-untyped-call]
         message.ending = ending
         token = _current.set(ending)
         try:
