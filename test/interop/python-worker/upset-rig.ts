@@ -46,9 +46,9 @@ export async function useUpsets(kind: BrokerKind, otherPython = python) {
       vi.waitFor(() => expect(list(step)).toEqual(expect.arrayContaining(names)), patiently),
     launch: (name: string, args: string[] = [], env = configure({})) => rig.launch(flags(name, args), env),
     start: (name: string, args: string[] = [], env = configure({})) => rig.start(flags(name, args), env),
-    startCelery: async (name: string, args: string[] = []) => {
+    startCelery: async (name: string, args: string[] = [], env = configure({})) => {
       const own = ['-n', `${name}@test`, '-l', 'INFO', '--without-gossip', '--without-mingle']
-      const worker = rig.run(otherPython, ['-m', 'celery', '-A', 'upsets', 'worker', ...own, ...args])
+      const worker = rig.run(otherPython, ['-m', 'celery', '-A', 'upsets', 'worker', ...own, ...args], env)
       await vi.waitFor(() => expect(worker.output).toContain(' ready.'), patiently)
       return worker
     },
@@ -83,7 +83,8 @@ async function hastenCopies(
 async function play(isOurs: boolean, upset: Upset): Promise<string[]> {
   const { broker, pool = 'prefork', pauseS = 0, emptiesRedis = false, isLimited = true } = upset
   const rig = await useUpsets(broker, upset.otherPython)
-  const start = (name: string) => (isOurs ? rig.start : rig.startCelery)(name, ['-c', '2', '-P', pool])
+  const start = (name: string) =>
+    (isOurs ? rig.start : rig.startCelery)(name, ['-c', '2', '-P', pool], rig.configure({ pool }))
   const modes = ['early', 'late']
   const sendBoth = async (stage: string, gate: string | null = null, options = {}): Promise<string[]> => {
     for (const mode of modes)
