@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseBrokerUrl, parseBrokerUrls } from '../src/amqp/broker-url.ts'
+import { loadTlsOptions } from '../src/amqp/tls-options.ts'
 
 test.each([
   ['amqp://localhost', 'localhost', 5672, '/'],
@@ -61,7 +62,7 @@ test.each([
   ['amqp://h?cacertfile=/ca.pem', /cacertfile .* begin the URL with amqps/],
   ['amqp://h?ssl=1', /ssl .* begin the URL with amqps/],
   ['amqps://h?cacert=/ca.pem', /cacert .* not a supported TLS parameter; use cacertfile/],
-  ['amqps://h?ssl_cert_reqs=optional', /verify_peer or verify_none/],
+  ['amqps://h?ssl_cert_reqs=sometimes', /verify_peer or verify_none/],
   ['amqps://h?auth_mechanism=external', /needs certfile/],
   ['amqps://h?keyfile=/key.pem', /needs certfile/],
   ['amqps://h?certfile=/a.pem&ssl_certfile=/b.pem', /exactly one value/],
@@ -73,4 +74,9 @@ test('parameters that have nothing to do with TLS are ignored', () => {
   expect(parseBrokerUrl('amqp://h?connection_timeout=5&login_method=AMQPLAIN', 10)).toEqual(
     parseBrokerUrl('amqp://h', 10),
   )
+})
+
+test("Python's CERT_OPTIONAL verifies the broker, as it does in Python", () => {
+  const { host, tls = {} } = parseBrokerUrl('amqps://h?cert_reqs=CERT_OPTIONAL', 1)
+  expect(loadTlsOptions(host, tls).rejectUnauthorized).toBe(true)
 })

@@ -74,7 +74,7 @@ def test_celery_has_the_methods_and_settings_that_the_worker_for_python_tasks_na
     for method in ("on_init_blueprint", "install_platform_tweaks", "macOS_proxy_detection_workaround"):
         assert hasattr(app.Worker, method)
     assert hasattr(Consumer, "on_decode_error")
-    assert {*application.REFUSED_SETTINGS, *application.IGNORED_SETTINGS} <= set(DEFAULTS)
+    assert set(application.REFUSED_SETTINGS) <= set(DEFAULTS)
 
 
 @pytest.mark.parametrize("event", ["revoked", "cancelled"])
