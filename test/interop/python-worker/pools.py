@@ -71,6 +71,17 @@ def await_directly():
     return asyncio.run(plain_coroutine())
 
 
+@app.task(name="report_failure")
+async def report_failure(request, error, traceback):
+    (FOLDER / "errback").touch()
+
+
+@app.task(name="call_in_place")
+def call_in_place():
+    notify.map(["item"]).delay()
+    spread.si("unknown method").on_error(report_failure.s()).delay()
+
+
 class Awaiting(Task):
     def __call__(self):
         return asyncio.run(self.run())

@@ -2,11 +2,23 @@
 
 import asyncio
 import functools
+import inspect
+import traceback
 from collections.abc import Callable
 from types import CoroutineType
 from typing import Any
 
 from celery import Task
+
+# A call of a task as a function passes through these modules.
+_GO_BETWEENS = (
+    __name__,
+    "celery.app.autoretry",
+    "celery.app.task",
+    "celery.app.trace",
+    "celery.canvas",
+    "celery.local",
+)
 
 
 def await_coroutines(app: Any, *, is_green: bool) -> None:
@@ -27,8 +39,7 @@ def _wrap(task: Any, function: Callable[..., Any], advice: str | None) -> Callab
     @functools.wraps(function)
     def run(*args: Any, **kwargs: Any) -> Any:
         result = function(*args, **kwargs)
-        # Code that calls the task as a function awaits it itself.
-        if not isinstance(result, CoroutineType) or task.request.called_directly:
+        if not isinstance(result, CoroutineType) or (task.request.called_directly and _has_awaiting_caller()):
             return result
         if advice is None:
             return asyncio.run(result)
@@ -36,3 +47,9 @@ def _wrap(task: Any, function: Callable[..., Any], advice: str | None) -> Callab
         raise TypeError(f"the task {task.name} has returned a coroutine, which nothing has awaited; {advice}")
 
     return run
+
+
+def _has_awaiting_caller() -> bool:
+    """The application awaits what it calls. Celery does not, when it calls an errback or the items of `map`."""
+    modules = (frame.f_globals.get("__name__", "") for frame, _ in traceback.walk_stack(inspect.currentframe()))
+    return not next((name for name in modules if name not in _GO_BETWEENS), "").startswith("celery.")
