@@ -1,4 +1,4 @@
-// Builds the wheel `celeriac-celery`: the command with `worker -A`, the plugins for Celery, and the SDK's client. It needs no library but Celery.
+// Builds the wheel `celeriac-celery`: the command with `worker -A`, the plugins for Celery, and the SDK's client. It needs only Celery and urllib3.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './install.mjs'
@@ -55,6 +55,8 @@ export function writeCeleryWheel({ version, license }, destination, directory) {
     `License: ${license}`,
     `Requires-Python: ${project['requires-python']}`,
     `Requires-Dist: ${project.dependencies.find((each) => each.startsWith('celery'))}`,
+    // Applications pin it, so the bound is as low as the client allows.
+    'Requires-Dist: urllib3>=1.26',
   ]
   const scripts = ['[console_scripts]', `celeriac = ${platform}:main`]
   return zipWheel(`celeriac_celery-${version}`, files, { METADATA, 'entry_points.txt': scripts }, destination)

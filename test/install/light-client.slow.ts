@@ -1,4 +1,4 @@
-/** The client of the wheel for Celery, in an environment that has only that wheel, Celery and an old database driver. */
+/** The client of the wheel for Celery, in an environment that has only that wheel, Celery, and old versions of a database driver and urllib3. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -87,8 +87,8 @@ test("the light client follows runs, and gets the full client's predictions", as
   const python = join(directory, 'venv', 'bin', 'python')
   const { file } = writeCeleryWheel({ version: '1.0.0', license: 'Apache-2.0' }, directory)
   await run(process.env['CELERIAC_PYTHON'] ?? 'python3', '-m', 'venv', 'venv')
-  await run(python, '-m', 'pip', 'install', '--no-compile', file, 'psycopg==3.1.9')
-  expect(await run(python, '-m', 'pip', 'freeze')).not.toMatch(/scikit|numpy|pandas|urllib3|yaml/i)
+  await run(python, '-m', 'pip', 'install', '--no-compile', file, 'psycopg==3.1.9', 'urllib3==1.26.20')
+  expect(await run(python, '-m', 'pip', 'freeze')).not.toMatch(/scikit|numpy|pandas|yaml/i)
 
   await vi.waitFor(() => expect(printed).toContain(' is ready'), { timeout: 300_000, interval: 200 })
   await writeFile(join(directory, 'flow.py'), flow)

@@ -30,9 +30,9 @@ test('the small wheel has the plugins and the client under their released names,
   const run = async (...args) => (await promisify(execFile)(python, args, { cwd })).stdout
   const { file } = writeCeleryWheel({ version: '1.0.0', license: 'Apache-2.0' }, cwd)
   await run('-m', 'zipfile', '--extract', file, '.')
-  expect(await run('-c', program)).toBe('True celery>=5.2\n')
+  expect(await run('-c', program)).toBe('True celery>=5.2 urllib3>=1.26\n')
   // With -S, Python finds no installed library.
   expect(await run('-S', '-c', client)).toMatch(/^predict needs pandas, .* or use predict_rows/)
   await symlink(join(root, 'packages/operators/src/celeriac'), join(cwd, 'celeriac'))
-  expect(await run('-c', program)).toBe('False celery>=5.2\n')
+  expect(await run('-c', program)).toBe('False celery>=5.2 urllib3>=1.26\n')
 })

@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextvars import ContextVar
-from typing import IO, Any, TypeVar
-from urllib.parse import quote, urlencode
+from typing import IO, TYPE_CHECKING, Any, TypeVar
+from urllib.parse import quote, urlencode, urlsplit
 
 from .errors import ApiError, CeleriacError, Json
-from .http_pool import NetworkError, Pool, Response
 from .target import Target
+
+if TYPE_CHECKING:
+    import urllib3
 
 T = TypeVar("T")
 Body = Mapping[str, Any] | IO[bytes] | None
 
+CONNECT_TIMEOUT_S = 10
 READ_TIMEOUT_S = 120
 # The scheduler answers an upload after it has read and checked the whole file.
 UPLOAD_TIMEOUT_S = 1800
@@ -42,7 +46,8 @@ def route(*parts: str | int) -> str:
 class Transport:
     def __init__(self, target: Target) -> None:
         self.target = target
-        self._pool: Pool | None = None
+        # A forked child, as in a Celery worker, would read the answers to another one's requests.
+        self._pools: dict[int, urllib3.HTTPConnectionPool] = {}
         self._has_answered = False
 
     def get(self, path: str, **query: object) -> Json:
@@ -93,13 +98,15 @@ class Transport:
     def _retry(self, attempt: Callable[[], T], is_repeatable: bool, patience_s: float = PATIENCE_S) -> T:
         if is_offline.get():
             raise OfflineRequest
+        from urllib3 import exceptions
+
         failed_at, delay_s = None, 0.2
         while True:
             try:
                 return attempt()
-            except NetworkError as problem:
+            except exceptions.HTTPError as problem:
                 error = self._describe_network_failure(problem)
-                had_no_effect = not problem.was_sent
+                had_no_effect = isinstance(problem, exceptions.ConnectTimeoutError)
             except ApiError as problem:
                 # The server has held the request while a worker writes the file of a view, which may take any time.
                 if problem.code == "TABLE_PREPARING":
@@ -123,7 +130,9 @@ class Transport:
         query: Mapping[str, object],
         key: str | None,
         origin: Json | None = None,
-    ) -> Response:
+    ) -> urllib3.BaseHTTPResponse:
+        import urllib3
+
         headers = {"idempotency-key": _check_header("the idempotency key", key)} if key is not None else {}
         # Without this header, the server reports a waiting operator as running.
         headers["x-celeriac-api"] = "5"
@@ -143,17 +152,32 @@ class Transport:
             body.seek(0)
         given = {name: json.dumps(v) if isinstance(v, bool | dict) else v for name, v in query.items() if v is not None}
         search = urlencode(given, doseq=True)
-        self._pool = self._pool or Pool(self.target.server)
-        url = f"/api/v1/{path}{'?' if search else ''}{search}"
-        response = self._pool.request(method, url, content, headers, timeout_s)
+        if os.getpid() not in self._pools:
+            self._pools[os.getpid()] = urllib3.connection_from_url(self.target.server, maxsize=8, blocksize=1 << 18)
+        response = self._pools[os.getpid()].urlopen(
+            method,
+            f"{urlsplit(self.target.server).path}/api/v1/{path}{'?' if search else ''}{search}",
+            body=content,
+            headers=headers,
+            timeout=urllib3.Timeout(connect=CONNECT_TIMEOUT_S, read=timeout_s),
+            # Following a redirect could hand the token or the data to another server.
+            redirect=False,
+            retries=False,
+            preload_content=False,
+            # This is the default only from urllib3 2 on.
+            enforce_content_length=True,
+        )
         self._has_answered = True
         if response.status >= 300:
             raise _read_error(response)
         return response
 
-    def _describe_network_failure(self, problem: NetworkError) -> ApiError:
-        detail = f"cannot reach the server at {self.target.server}: {problem}"
-        if problem.is_untrusted:
+    def _describe_network_failure(self, problem: Exception) -> ApiError:
+        from urllib3.exceptions import SSLError
+
+        reason = re.sub(r"^(<[^>]*>|\w+\([^)]*\)): ", "", str(problem))
+        detail = f"cannot reach the server at {self.target.server}: {reason}"
+        if isinstance(problem, SSLError) and "CERTIFICATE" in reason:
             return ApiError(0, {"code": "TLS", "detail": f"{detail}; for a private CA, set SSL_CERT_FILE"})
         if not self._has_answered:
             detail += "; start one with `celeriac standalone`, or name one with Client(server=…) or CELERIAC_SERVER"
@@ -167,7 +191,7 @@ def _check_header(what: str, value: str) -> str:
     return value
 
 
-def _read_error(response: Response) -> ApiError:
+def _read_error(response: urllib3.BaseHTTPResponse) -> ApiError:
     body = _parse_object(response.read()) or {}
     if response.status < 400:
         location = response.headers.get("location", "").partition("?")[0]
