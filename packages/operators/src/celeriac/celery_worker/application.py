@@ -21,6 +21,7 @@ from ..history.reused_ids import hook_reused_ids
 from ..history.sensitive_calls import SensitiveCalls
 from . import Frame, Problems, Refusal
 from .bootsteps import list_refused_steps
+from .brokers import find_broker_url
 from .pools import describe_refusal, find_pool_class, name_pool
 
 # Each of these must keep its default.
@@ -75,6 +76,10 @@ def load_worker(setup: Frame, problems: Problems) -> Any:
         worker = Worker(hostname=hostname, use_eventloop=True, quiet=True, **options)
     except (ImproperlyConfigured, SecurityError) as error:
         raise Refusal(" ".join(str(error).split())) from error
+    except ImportError:
+        # kombu may lack the libraries of a broker that we refuse anyway.
+        find_broker_url(app.conf)
+        raise
     worker.on_start()
     worker.celeriac_policies = _prepare_history(app)
     hook_chord_rules(app)
