@@ -2,11 +2,13 @@
 
 import json
 import os
+import signal
 import time
 
+from celery import chord
 from kombu import Exchange, Queue
 from kombu.common import Broadcast
-from shop import FOLDER, app
+from shop import FOLDER, SETUP, app
 
 
 def note(*line):
@@ -66,3 +68,26 @@ def send_everywhere():
         routing_key="all",
         exchange_type="fanout",
     )
+
+
+@app.task(name="crash")
+def crash(name, key, gate=None):
+    note("start", name)
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+@app.task(name="note_error")
+def note_error(request, error, traceback):
+    note("end", f"{request.id} {type(error).__name__}")
+
+
+@app.task(name="send_member")
+def send_member(task):
+    member = app.signature(task, ["lost", "key", "never"], task_id="lost")
+    chord([member.on_error(note_error.s())])(mirror.s().set(task_id="body"))
+
+
+# A worker without a limit store refuses tasks that have limits.
+if SETUP.get("has_store") is False:
+    for limited in ("limited_early", "limited_late", "roomy"):
+        app.tasks[limited].celeriac = {}

@@ -20,6 +20,10 @@ export class CelerySettler implements Settler {
     this.#logger = logger
   }
 
+  get isAlive(): boolean {
+    return this.#parent.isAlive
+  }
+
   async report(delivery: Delivery, end: UntoldEnd): Promise<SettledEnd> {
     const frame = { type: 'report', ...end, signal: this.signal }
     try {

@@ -27,6 +27,13 @@ def make_app(**settings):
             {"result_backend": "redis://u:p@cache", "redis_backend_use_ssl": {"ssl_cert_reqs": ssl.CERT_REQUIRED}},
             "rediss://u:p@cache:6379/0?ssl_cert_reqs=CERT_REQUIRED",
         ),
+        ({"result_backend": "redis://cache?db=3&socket_timeout=5"}, "redis://cache:6379/3"),
+        (
+            {"result_backend": "rediss://:p@cache/1?ssl_cert_reqs=required&ssl_ca_certs=%2Fca.pem"},
+            "rediss://:p@cache:6379/1?ssl_ca_certs=%2Fca.pem&ssl_cert_reqs=CERT_REQUIRED",
+        ),
+        ({"result_backend": "rediss://cache?ssl_cert_reqs=none"}, "rediss://cache:6379/0?ssl_cert_reqs=CERT_NONE"),
+        ({"result_backend": "rediss://cache?ssl_cert_reqs=required&ssl_ciphers=HIGH"}, None),
         ({"result_backend": "rpc://"}, None),
     ],
 )

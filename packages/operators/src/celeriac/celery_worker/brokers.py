@@ -79,9 +79,9 @@ def _describe_tls(given: Mapping[str, Any], setting: str) -> dict[str, object]:
 def find_backend_store(app: Any) -> str | None:
     """Gives the Redis of the results, if it can be the limit store. The `redis_*` settings complete its URL."""
     url = app.conf.result_backend
-    # Parameters of the backend's URL are meant for Python's client.
-    if not isinstance(url, str) or not url.startswith("redis://") or "?" in url:
+    if not isinstance(url, str) or not url.startswith(("redis://", "rediss://")):
         return None
+    # Celery has merged the URL's parameters into these. Those besides the address and TLS only tune Python's client.
     server = app.backend.connparams
     if "credential_provider" in server:
         return None
@@ -93,4 +93,5 @@ def find_backend_store(app: Any) -> str | None:
     login = ":".join(quote(server.get(part) or "", safe="") for part in ("username", "password"))
     host = f"[{server['host']}]" if ":" in server["host"] else server["host"]
     address = f"{'' if login == ':' else login + '@'}{host}:{server['port']}/{server['db']}"
-    return _add_query(f"{'rediss' if tls else 'redis'}://{address}", options)
+    scheme = "rediss" if tls or url.startswith("rediss://") else "redis"
+    return _add_query(f"{scheme}://{address}", options)

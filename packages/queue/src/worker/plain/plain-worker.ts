@@ -33,7 +33,9 @@ import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './waiting/postponed-tasks.ts'
 import { CrashCounter, isSuspect } from './crash-counter.ts'
-import { LostCalls } from './lost-calls.ts'
+import { BrokerLedger } from './lost/broker-ledger.ts'
+import { LostCalls } from './lost/lost-calls.ts'
+import { StoreLedger } from './lost/store-ledger.ts'
 import { OverdueCalls } from './overdue-calls.ts'
 import { Quarantine } from './quarantine.ts'
 import { ReturnedCalls } from './returned-calls.ts'
@@ -208,7 +210,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await this.#quarantine?.stop()
     await this.running.stop()
     this.overdue.stop()
-    this.#lostCalls?.stop()
+    await this.#lostCalls?.stop()
     // A large backlog of expired results must not hold up the stop.
     void this.#cleanUp?.stop()
     await this.limiter?.close()
@@ -238,13 +240,17 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
 
   #createLostCalls(): LostCalls | undefined {
     const { app, hasEnded } = this.options
-    if (hasEnded === undefined || this.limiter === undefined || app.limits?.journal.isAvailable !== true)
-      return undefined
+    if (hasEnded === undefined) return undefined
+    const [journal, link] = [app.limits?.journal, this.limiter?.leaseDeps.link]
     return new LostCalls({
       ...this.options,
       hasEnded,
-      journal: app.limits.journal,
-      link: this.limiter.leaseDeps.link,
+      // A Redis broker is also a limit store, so only RabbitMQ can be without one.
+      createLedger: (instance) =>
+        journal?.isAvailable === true && link !== undefined
+          ? new StoreLedger(instance, { ...this.options, journal, link })
+          : new BrokerLedger(instance, this.options),
+      canReport: () => app.settler?.isAlive !== false,
       queues: () => this.queues,
       fail: (delivery, startedAt) => this.#failLost(delivery, startedAt),
       track: (work) => this.track(work),

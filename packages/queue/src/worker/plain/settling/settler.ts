@@ -34,6 +34,8 @@ export interface UntoldEnd {
 export interface Settler {
   /** The ids that the application has put into `celery.worker.state.revoked` by the time that it is ready. */
   readonly revokedByApplication: ReadonlySet<string>
+  /** False once its process has ended. Nothing can be reported then. */
+  readonly isAlive: boolean
   /** A message in a format that the application does not accept is reported as `unknown`, and never starts. */
   accepts(delivery: Delivery): boolean
   /** Tells the result backend, the errbacks and the chord. Never rejects. */
