@@ -3,7 +3,6 @@ import { AppError, type Broker } from '@celeriac/core'
 import { z } from 'zod'
 import { declareMissing } from '../declare-missing.ts'
 import { reportPurge } from '../history/report-purge.ts'
-import { nameCopiesQueue } from '../limits/safety-copies.ts'
 import type { ControlClient } from './control-client.ts'
 import { createLeaseWait, type LeaseWait } from './release-queue.ts'
 
@@ -27,7 +26,12 @@ export interface QueueHandleDeps {
   readonly prefix: string
   /** Gives null where the application's limit store is unknown. */
   readonly countLimited?: ((queue: string) => Promise<number | null>) | undefined
-  readonly releaseLimited?: (queue: string, broker: Broker, wait: LeaseWait) => Promise<number | null>
+  readonly releaseLimited?: (
+    queue: string,
+    broker: Broker,
+    wait: LeaseWait,
+    prefix: string,
+  ) => Promise<number | null>
   readonly countOutbox?: (
     queue: string,
   ) => Promise<{ readonly due: number; readonly delayed: number } | undefined>
@@ -128,9 +132,7 @@ export class QueueHandle {
     const wait = createLeaseWait(this.name, onWait)
     // Celery would return a killed worker's deliveries only after its visibility timeout.
     while (await broker.isHeld?.(this.name)) await wait()
-    const limited = (await this.#deps.releaseLimited?.(this.name, broker, wait)) ?? null
-    // A later worker would take the copies of these calls for lost ones.
-    if (limited) await broker.deleteQueue(nameCopiesQueue(this.name, this.#deps))
+    const limited = (await this.#deps.releaseLimited?.(this.name, broker, wait, this.#deps.prefix)) ?? null
     const delayed = (await broker.countDelayed?.(this.name)) ?? 0
     await broker.endDelay?.(this.name)
     return { delayed, limited }

@@ -9,6 +9,7 @@ import {
   type TaskLineStore,
 } from '@celeriac/core'
 import { sleep, systemClock } from '@celeriac/runtime'
+import { logTokens } from '../limits/ack-log.ts'
 import { noteHeader, type CallNote } from '../limits/call-note.ts'
 import { decodeMessage, encodeTravellingNote } from '../limits/stored-call.ts'
 import { parseLine } from '../limits/stores/line-text.ts'
@@ -37,6 +38,7 @@ export async function releaseLimited(
   broker: Broker,
   queue: string,
   wait: LeaseWait,
+  prefix = '',
 ): Promise<number> {
   // Without rules no limit holds.
   const exchange = { queue, rules: {}, leaseMs: 30_000, entries: [], slots: 100, reviews: 100 }
@@ -62,6 +64,7 @@ export async function releaseLimited(
     if (claims.length === 0 && ++pauses <= 4) await sleep(lineTiming.rulesMs, systemClock)
     else if (claims.length === 0) throw stuck(`${waiting} calls remain in the limit store`)
     if (claims.some(({ id }) => released.has(id))) throw stuck('a worker has stored a released call again')
+    const tokens = claims.flatMap(({ note }) => (JSON.parse(note) as CallNote).token ?? [])
     const messages = claims.map((claim) => {
       released.add(claim.id)
       const note = encodeTravellingNote(JSON.parse(claim.note) as CallNote, claim)
@@ -69,6 +72,9 @@ export async function releaseLimited(
     })
     const outcomes = await broker.publish(messages)
     if (outcomes.some((each) => each !== 'confirmed')) throw stuck('the broker has refused a call')
+    // Their safety copies stay behind, and a later worker must not take them for lost calls.
+    if (tokens.length > 0 && !(await logTokens(broker, prefix, { tokens, at: systemClock.now() })))
+      throw stuck('the broker has refused the log of the released calls')
   }
 }
 

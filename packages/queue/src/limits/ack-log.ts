@@ -4,7 +4,7 @@
  * that nobody consumes. Workers read it only when they have reason to doubt the store.
  */
 import { randomBytes } from 'node:crypto'
-import { maxTaskBytes, type Instant, type OutgoingMessage } from '@celeriac/core'
+import { maxTaskBytes, type Broker, type Instant, type OutgoingMessage } from '@celeriac/core'
 import { z } from 'zod'
 import { parseJsonHeader } from '../json-header.ts'
 import { CallBatcher } from '../result/postgres/call-batcher.ts'
@@ -47,7 +47,7 @@ export class AckLog {
 
   constructor(node: LogNode) {
     this.#node = node
-    this.#queue = `${node.topology.prefix}celeriac.acknowledged`
+    this.#queue = nameQueue(node.topology.prefix)
   }
 
   /** Names one stay of a call in the store. Task ids can be used again, so they cannot serve. */
@@ -75,7 +75,7 @@ export class AckLog {
 
   async #write(tokens: readonly string[]): Promise<readonly null[]> {
     const { broker, publisher, clock } = this.#node
-    const message = this.#encode({ tokens: [...tokens], at: clock.now() })
+    const message = encode(this.#queue, { tokens: [...tokens], at: clock.now() })
     if ((await publisher.deliver(message)) === 'unroutable') {
       await broker.declare({ queues: [logQueueOf(this.#queue)] })
       await publisher.deliver(message)
@@ -100,16 +100,27 @@ export class AckLog {
     const [depth] = await broker.depths([this.#queue])
     if ((depth?.messages ?? 0) <= most.messages || depth?.consumers !== 0) return
     await broker.readAll?.(this.#queue, async (bodies) => {
-      const outcomes = await broker.publish(merge(parseEntries(bodies)).map((entry) => this.#encode(entry)))
+      const outcomes = await broker.publish(
+        merge(parseEntries(bodies)).map((entry) => encode(this.#queue, entry)),
+      )
       return outcomes.every((outcome) => outcome === 'confirmed')
     })
   }
+}
 
-  #encode(entry: Entry): OutgoingMessage {
-    const body = Buffer.from(JSON.stringify(entry))
-    const properties = { contentType: 'application/json', persistent: true, maxBytes: maxTaskBytes }
-    return { exchange: '', routingKey: this.#queue, body, ...properties }
-  }
+/** Writes to the log without a worker. Resolves with true when the broker has the entry. */
+export async function logTokens(broker: Broker, prefix: string, entry: Entry): Promise<boolean> {
+  await broker.declare({ queues: [logQueueOf(nameQueue(prefix))] })
+  const [outcome] = await broker.publish([encode(nameQueue(prefix), entry)])
+  return outcome === 'confirmed'
+}
+
+const nameQueue = (prefix: string): string => `${prefix}celeriac.acknowledged`
+
+function encode(queue: string, entry: Entry): OutgoingMessage {
+  const body = Buffer.from(JSON.stringify(entry))
+  const properties = { contentType: 'application/json', persistent: true, maxBytes: maxTaskBytes }
+  return { exchange: '', routingKey: queue, body, ...properties }
 }
 
 const parseEntries = (bodies: readonly Uint8Array[]): Entry[] =>

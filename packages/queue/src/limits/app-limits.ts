@@ -168,8 +168,8 @@ export class AppLimits {
   }
 
   /** Returns the calls of a queue that wait in the store to the broker, and gives their number. */
-  release(queue: string, broker: Broker, wait: LeaseWait): Promise<number> {
-    return this.#askStore((store) => releaseLimited(store, broker, queue, wait))
+  release(queue: string, broker: Broker, wait: LeaseWait, prefix: string): Promise<number> {
+    return this.#askStore((store) => releaseLimited(store, broker, queue, wait, prefix))
   }
 
   /** Reads the stored calls with this id. Gives null if a custom store cannot tell. */

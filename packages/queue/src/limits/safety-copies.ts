@@ -46,7 +46,7 @@ const prefetch = 200
 const longestDelayS = 1_024
 
 /** A routing key has 255 bytes, of which a delay takes 56. */
-export function nameCopiesQueue(queue: string, { prefix }: { readonly prefix: string }): string {
+function nameCopiesQueue(queue: string, { prefix }: { readonly prefix: string }): string {
   const own = queue.startsWith(prefix) ? queue.slice(prefix.length) : queue
   const isPlain = Buffer.byteLength(own) <= 100 && queue.startsWith(prefix)
   return `${prefix}celeriac.copies.${isPlain ? own : createHash('sha256').update(queue).digest('hex').slice(0, 32)}`
