@@ -87,12 +87,13 @@ export function suggestByMeaning(command: Command, message: string): string {
     kind === 'command'
       ? command.commands.find((child: Declared) => child.helpTraits?.synonyms?.includes(word))?.name()
       : findFlag(command, word)
+  // Celery takes the application before the command, and `worker` never gets here.
+  if (command.parent === null && /^(-A|--app)$/.test(word))
+    return `${error}\n(Only worker takes ${word}, and its -B replaces beat. Keep celery for status, inspect and the other commands.)`
   return meant === undefined ? message : `${error}\n(Did you mean ${meant}?)`
 }
 
-function findFlag({ options, parent }: Command, word: string): string | undefined {
+function findFlag({ options }: Command, word: string): string | undefined {
   const meant = flagSynonyms.get(word) ?? []
-  // Only `worker` takes an application. The other commands reach its workers through the broker.
-  if (parent === null && meant.includes('--import')) return 'celeriac -A APP worker'
   return meant.find((flag) => options.some(({ long }) => long === flag))
 }

@@ -39,7 +39,19 @@ test("Celery's command line works with only the program changed, also for two wo
   expect([pidFile, join(folder, 'cleaned')].filter((path) => existsSync(path))).toEqual([])
 
   writeFileSync(pidFile, '')
-  const workers = ['one', 'two'].map((name) => launch(name, '--pidfile', '%n.pid', '--umask', '027'))
+  const workers = ['one', 'two'].map((name) =>
+    launch(
+      name,
+      '--pidfile',
+      '%n.pid',
+      '--umask',
+      '027',
+      '--time-limit',
+      '90.5',
+      '--max-tasks-per-child',
+      '7',
+    ),
+  )
   for (const each of workers)
     await vi.waitFor(() => expect(each.output).toContain('is ready, metrics'), patiently)
   await expect(result.get({ timeout: 120 })).rejects.toThrow(
@@ -50,6 +62,9 @@ test("Celery's command line works with only the program changed, also for two wo
   onTestFinished(() => onBroker.stop())
   const findFailure = async () => (await onBroker.failures({ tag: 'tenant:acme' }).next()).value
   await expect.poll(findFailure, patiently).toMatchObject({ id: result.id })
+
+  const [stats] = (await app.control.request('stats', {}, { limit: 1, timeout: 120 })).values()
+  expect(stats).toMatchObject({ pool: { 'max-tasks-per-child': 7, timeouts: [0, 90.5] } })
 
   const twin = launch('one', '--pidfile', '%n.pid')
   expect(await twin.closed).toBe(78)

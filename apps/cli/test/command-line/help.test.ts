@@ -123,11 +123,17 @@ test.each([
   [['standalone', '--oidc-isuer'], '--oidc-issuer'],
   [['start'], 'standalone'],
   [['standalone', '--app=tasks'], '--import'],
-  [['-A', 'tasks', 'beat'], 'celeriac -A APP worker'],
 ])('%j suggests %s', async (args, suggestion) => {
   const { code, err } = await runCli(...args)
   expect(code).toBe(2)
   expect(err).toContain(`Did you mean ${suggestion}?`)
+})
+
+test("Celery's other commands are told where to go", async () => {
+  expect(await runCli('-A', 'tasks', 'status')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('Keep celery for status'),
+  })
 })
 
 test.each([

@@ -37,6 +37,7 @@ export function createPool(
     get children() {
       return pool.children
     },
+    maxTasksPerChild: pool.maxTasksPerChild,
     run: (job) => pool.run(job),
     stop: () => pool.stop(),
     restart: () => pool.restart?.(),

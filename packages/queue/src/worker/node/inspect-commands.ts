@@ -143,6 +143,7 @@ function statsOf({ consumers, logicalClock, clock, startedAt }: ControlledNode):
       'max-tasks-per-child': 'N/A',
       'put-guarded-by-semaphore': false,
       timeouts: [0, 0],
+      ...plain?.poolLimits,
     },
     prefetch_count: plain?.prefetch ?? 0,
     rusage: { utime: userCPUTime / 1e6, stime: systemCPUTime / 1e6, maxrss: maxRSS },

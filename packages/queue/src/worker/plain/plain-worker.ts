@@ -171,6 +171,13 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     return this.concurrency * (this.options.prefetchMultiplier ?? 4)
   }
 
+  /** The limits that apply to every task, under the names of Celery's `inspect stats`. */
+  get poolLimits(): JsonObject {
+    const { softTimeLimit, timeLimit } = this.options
+    const maxTasks = this.#pools.all.find(({ maxTasksPerChild }) => maxTasksPerChild)?.maxTasksPerChild
+    return { 'max-tasks-per-child': maxTasks ?? 'N/A', timeouts: [softTimeLimit ?? 0, timeLimit ?? 0] }
+  }
+
   get pids(): readonly number[] {
     return this.#pools.all.flatMap(({ children }) => children)
   }

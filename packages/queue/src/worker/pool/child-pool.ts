@@ -74,6 +74,10 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
     this.isolation = options.isolation
   }
 
+  get maxTasksPerChild(): number | null | undefined {
+    return this.#options.maxTasksPerChild
+  }
+
   get children(): readonly number[] {
     return this.live.map(({ pid }) => pid)
   }

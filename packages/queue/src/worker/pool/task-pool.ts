@@ -67,4 +67,5 @@ export interface TaskPool {
   run(job: Job): RunningJob
   /** Processes or threads. */
   readonly children: readonly number[]
+  readonly maxTasksPerChild?: number | null | undefined
 }
