@@ -9,7 +9,7 @@ import { problem, recordedIo, runCli, stubServer } from '../cli-harness.ts'
 /** Every argument or option whose name or description has such a word is tested, unless it is listed below. */
 const pathWords = /\b(files?|folders?|dir|director(y|ies)|paths?|modules?|interpreter)\b/i
 const notPaths =
-  /(-url|-token|--retention-.*|--code-role|--local-host|-size|--base-path|--format|--name|--escape|--rename|--member|--logfile|--pidfile|--statedb|--workdir|--include|--config-module|--dataset|<name>)$/
+  /(-url|-token|--retention-.*|--code-role|--local-host|-size|--base-path|--format|--name|--escape|--rename|--member|--logfile|--pidfile|--statedb|--schedule|--workdir|--include|--config-module|--dataset|<name>)$/
 
 /** These paths are written, so a command may accept them and go on until it finds the server or the database empty. */
 const isWritten = (title: string): boolean => /(--out|--output|--save|(backup|pull) <folder>)$/.test(title)
