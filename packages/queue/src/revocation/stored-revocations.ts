@@ -23,6 +23,7 @@ export class StoredRevocations {
   readonly #app: TaskApp
   readonly #own: OnFirstUse<ResultBackend> | null
   readonly #hasStore: boolean
+  readonly #onRead: () => void
   #logged: ReadonlyMap<string, Revocation> = new Map()
   #isComplete = false
   /** Grows whenever a reading that is under way becomes useless. */
@@ -30,7 +31,9 @@ export class StoredRevocations {
   #state: 'new' | 'started' | 'stopped' = 'new'
   #cancelRetry?: () => void
 
-  constructor(node: WorkerNode & { readonly app: TaskApp }) {
+  /** `onRead` must check the calls that wait for a slot, because they are no longer looked up. */
+  constructor(node: WorkerNode & { readonly app: TaskApp }, onRead: () => void) {
+    this.#onRead = onRead
     this.#node = node
     this.#app = node.app
     const create = node.app.revocations?.createOwnBackend ?? null
@@ -146,7 +149,9 @@ export class StoredRevocations {
       }
       this.#reportUnusable(err)
     }
-    if (epoch === this.#epoch) this.#isComplete = true
+    if (epoch !== this.#epoch) return
+    this.#isComplete = true
+    this.#onRead()
   }
 
   #reportUnusable(err: unknown): void {

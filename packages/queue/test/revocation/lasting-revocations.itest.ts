@@ -2,6 +2,7 @@ import { buildTopology, createBroker } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
 import { TcpProxy } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
+import { z } from 'zod'
 import { sweepReplacements } from '../../src/revocation/sweep-replacements.ts'
 import { deployments, notingApp, openServers } from './deployments.ts'
 
@@ -88,6 +89,39 @@ test.each(['RabbitMQ with Redis', 'RabbitMQ with rpc://'] as const)(
     expect(served.ran).toEqual([])
   },
 )
+
+test('a call that waits for a slot is revoked when its worker has read the store again', async () => {
+  const servers = await openServers('RabbitMQ with Redis')
+  const [link, store] = [await TcpProxy.before(servers.broker), await TcpProxy.before(servers.backend)]
+  onTestFinished(() => Promise.all([link.proxy.close(), store.proxy.close()]))
+  const [caller, served] = [
+    notingApp(servers),
+    notingApp({ ...servers, broker: link.url, backend: store.url }),
+  ]
+  let release: (() => void) | undefined
+  served.app.task('block', z.tuple([]), () => new Promise<void>((resolve) => (release = resolve)))
+  onTestFinished(() => release?.())
+  const worker = await served.app.worker({ concurrency: 1 })
+  await caller.app.sendTask('block')
+  await expect.poll(() => release).toBeDefined()
+  for (const { proxy } of [link, store]) {
+    proxy.refuse()
+    proxy.cut()
+  }
+  await expect.poll(() => worker.isReady).toBe(false)
+  const result = await caller.note.delay('revoked')
+  await result.revoke()
+
+  link.proxy.admit()
+  const listReserved = async () => [
+    ...(await caller.app.control.request('reserved', {}, { limit: 1 })).values(),
+  ]
+  await expect.poll(listReserved, { timeout: 30_000 }).toMatchObject([[{ id: result.id }]])
+  store.proxy.admit()
+
+  await expect(result.get({ timeout: 30 })).rejects.toThrow('revoked')
+  expect(served.ran).toEqual([])
+})
 
 test("on RabbitMQ, a program that does not know the workers' store removes a call for good", async () => {
   const servers = await openServers('RabbitMQ with Redis')

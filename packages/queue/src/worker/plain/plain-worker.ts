@@ -66,7 +66,12 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
  */
 export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   readonly held = new HeldTasks(this.options.worker)
-  readonly revocations = new StoredRevocations(this.options)
+  readonly revocations = new StoredRevocations(this.options, () =>
+    this.revoke(
+      ({ id, deliveries }) => this.options.revoked.findCovering(id, deliveries) !== undefined,
+      false,
+    ),
+  )
   readonly tasks: TaskRegistry = withBuiltIns(
     this.options.app.tasks,
     () => this.#deps,
