@@ -38,6 +38,11 @@ export abstract class SlotConsumer<
     return { concurrency: this.concurrency, active: this.executing.size }
   }
 
+  /** The running tasks that count against `concurrency`. */
+  get busy(): number {
+    return this.executing.size
+  }
+
   override async stopTaking(): Promise<void> {
     for (const task of this.executing.values()) task.isWorkerStopping = true
     await super.stopTaking()
@@ -95,10 +100,14 @@ export abstract class SlotConsumer<
     if (this.#isPumping || this.isHeldBack) return
     this.#isPumping = true
     try {
-      while (this.executing.size + this.lent < this.concurrency && this.isTaking && this.fillSlot());
+      while (this.isTaking && this.fillAnySlot());
     } finally {
       this.#isPumping = false
     }
+  }
+
+  protected fillAnySlot(): boolean {
+    return this.busy + this.lent < this.concurrency && this.fillSlot()
   }
 
   /** Returns false if nothing waits for a slot. */

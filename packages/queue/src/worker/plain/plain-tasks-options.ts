@@ -1,5 +1,6 @@
 import type { TaskPool } from '../pool/task-pool.ts'
 import type { ScaleRange } from './waiting/autoscaler.ts'
+import type { ExtraSlots, ExtraSlotsHost } from './waiting/extra-slots.ts'
 import type { QuarantineOptions } from './quarantine.ts'
 import type { Isolation } from './app/registered-task.ts'
 import type { TaskApp } from './app/task-app.ts'
@@ -22,6 +23,8 @@ export interface PlainTasksOptions {
   readonly concurrency?: number
   /** The most tasks of each named queue at a time, within `concurrency`. @default any number */
   readonly queueConcurrency?: Readonly<Record<string, number>>
+  /** @default none */
+  readonly createExtraSlots?: ((host: ExtraSlotsHost) => ExtraSlots) | undefined
   /** @default a fixed number of slots */
   readonly autoscale?: ScaleRange
   /** Deliveries held per slot and queue. @default 4 */

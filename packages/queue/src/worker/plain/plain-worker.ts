@@ -152,10 +152,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
         this.occupy(received)
       },
       free: (received) => this.free(received),
-      giveBack: (received) => {
-        this.held.release(received)
-        for (const delivery of received.deliveries) this.giveBack(delivery)
-      },
+      giveBack: (received) => this.#giveBackCall(received),
       hasSecrets: (received) => hasSecrets(received, this.options.history),
       answer: (received, outcome) => this.#endUnrun(received, outcome),
       track: (work) => this.track(work),
@@ -356,11 +353,21 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     // A call from the limit store was checked when it was claimed.
     const hasExpired =
       isExpired(call, this.options.clock) && (limited === null || !StoredCall.of(deliveries[0]))
+    if (limited !== null && this.lacksSlot(received))
+      return limited.start(() => {
+        this.free(received)
+        this.#giveBackCall(received)
+      })
     if (limited !== null)
       return limited.start(() => (hasExpired ? this.#expire(received) : this.#startUnlessRevoked(received)))
     if (hasExpired) return this.#expire(received)
     const needsCheck = this.revocations.needsLookUp(received) || isNewRetry(received)
     return needsCheck ? this.#startUnlessRevoked(received) : this.#start(received)
+  }
+
+  #giveBackCall(received: PlainTask): void {
+    this.held.release(received)
+    for (const delivery of received.deliveries) this.giveBack(delivery)
   }
 
   #expire(received: PlainTask): void {
@@ -433,6 +440,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   #enqueue(received: PlainTask): void {
+    this.extra?.noteDue(received)
     if (this.limiter?.tryAdmit(received) === true) return
     if (this.#crashes === undefined || !isSuspect(received.deliveries[0])) return this.reserve(received)
     // It runs alone, and must not wait for a slot behind the task that kills the worker.

@@ -4,6 +4,8 @@ import { every } from '@celeriac/runtime'
 /** What the autoscaler looks at, and turns. */
 export interface ScaledWorker {
   readonly slots: { readonly concurrency: number; readonly active: number }
+  /** The running tasks that count against the concurrency. @default all */
+  readonly busy?: number
   readonly held: { readonly reserved: number }
   /** Limited calls that wait in their store only for a slot. */
   readonly startable?: number
@@ -53,7 +55,10 @@ export class Autoscaler {
     const { min, max } = this.#range
     const wanted = Math.min(
       max,
-      Math.max(min, active + this.#worker.held.reserved + (this.#worker.startable ?? 0)),
+      Math.max(
+        min,
+        (this.#worker.busy ?? active) + this.#worker.held.reserved + (this.#worker.startable ?? 0),
+      ),
     )
     const now = this.#clock.now()
     this.#idleSince = wanted >= concurrency || concurrency > max ? null : (this.#idleSince ?? now)

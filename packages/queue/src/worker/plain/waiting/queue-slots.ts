@@ -63,10 +63,28 @@ export abstract class QueueSlots<
   /** The worker must not fetch ahead, and the broker's prefetch count misses some of its running calls. */
   #hasRenewed = false
   #isLimitersTurn = false
+  protected readonly extra = this.options.createExtraSlots?.({
+    reserve: (task) => this.held.reserveElsewhere(task),
+    hasRoom: (queue) => this.#hasRoom(queue),
+    findPrefetch: (queue) => this.#countSlots(queue) * (this.options.prefetchMultiplier ?? 4),
+    lend: (isChosen) => this.#lend((queue) => isChosen(queue) && this.#hasRoom(queue)),
+    start: (task) => {
+      this.held.withdraw(task)
+      task.state = 'active'
+      this.occupy(task)
+    },
+    giveBack: (isMeant) => this.giveBackWaiting(isMeant),
+    pump: () => this.pump(),
+    adjust: () => this.adjusted(),
+  })
   protected override readonly countFree =
     this.options.prefetches === false
-      ? (): number => this.concurrency - this.executing.size - this.lent - this.held.reserved
+      ? (): number => this.concurrency - this.busy - this.lent - this.held.reserved
       : undefined
+
+  override get busy(): number {
+    return this.executing.size - (this.extra?.running.size ?? 0)
+  }
 
   get startable(): number {
     return this.limiter?.startable ?? 0
@@ -135,12 +153,14 @@ export abstract class QueueSlots<
   protected room(queue: string): Room {
     if (this.#pausedQueues.has(queue))
       return this.#needsConsumer(queue) ? { kind: 'steady', prefetch: 1 } : null
-    const slots = Math.min(this.concurrency, this.#capped.get(queue)?.limit ?? Infinity)
+    const slots = this.#countSlots(queue)
     if (this.#hasRenewed && !this.#needsConsumer(queue)) {
-      const free = slots - this.held.all().filter((task) => task.queue === queue).length
+      const held = this.held.all().filter((task) => task.queue === queue && !this.extra?.running.has(task))
+      const free = slots - held.length
       return free > 0 ? { kind: 'exact', prefetch: free } : null
     }
-    return { kind: 'steady', prefetch: slots * (this.options.prefetchMultiplier ?? 4) }
+    const extra = this.extra?.findPrefetch(queue) ?? 0
+    return { kind: 'steady', prefetch: slots * (this.options.prefetchMultiplier ?? 4) + extra }
   }
 
   protected override orderIntake(queue: string): ConsumeOptions['whenFiled'] {
@@ -161,27 +181,35 @@ export abstract class QueueSlots<
     super.onDelivery(delivery)
   }
 
+  protected override reserve(task: PlainTask): void {
+    if (this.extra?.reserve(task) === true) this.pump()
+    else super.reserve(task)
+  }
+
+  protected override fillAnySlot(): boolean {
+    return super.fillAnySlot() || this.extra?.fill() === true
+  }
+
   /** Limited tasks and the others get free slots in turn, so that neither starves. */
   protected override fillSlot(): boolean {
     const hasRoom = this.#hasRoom
     this.#isLimitersTurn = !this.#isLimitersTurn
     if (!this.#isLimitersTurn && super.fillSlot(hasRoom)) return true
-    const queue = this.limiter?.takeSlot(hasRoom) ?? null
-    if (queue === null) return super.fillSlot(hasRoom)
+    if (this.#lend(this.#takesOrdinarySlots) === null) return super.fillSlot(hasRoom)
     this.#isLimitersTurn = true
     this.lent += 1
-    this.#count(queue, 1)
     return true
   }
 
   protected returnSlots(queue: string, count: number): void {
-    this.lent -= count
+    this.lent -= count - (this.extra?.takeBack(queue, count) ?? 0)
     this.#count(queue, -count)
     this.pump()
   }
 
   protected override occupy(task: PlainTask): void {
     this.#count(task.queue, 1)
+    this.extra?.occupy(task)
     super.occupy(task)
   }
 
@@ -194,6 +222,7 @@ export abstract class QueueSlots<
 
   protected override free(task: PlainTask): void {
     if (this.#capped.size > 0 && this.executing.get(task) !== undefined) this.#count(task.queue, -1)
+    this.extra?.free(task)
     super.free(task)
     if (this.countFree) for (const subscription of this.subscriptions.values()) subscription.wake()
   }
@@ -201,8 +230,26 @@ export abstract class QueueSlots<
   /** Only a suspect of a crash takes a slot that is not free. */
   protected isOverbooked(queue: string): boolean {
     const { busy = 0, limit = Infinity } = this.#capped.get(queue) ?? {}
-    return this.executing.size > this.concurrency || busy > limit
+    return this.busy > this.concurrency || busy > limit
   }
+
+  /** The limiter may have claimed an ordinary call for an extra slot. */
+  protected lacksSlot(task: PlainTask): boolean {
+    return this.extra?.running.has(task) === false && this.busy > this.concurrency
+  }
+
+  #countSlots(queue: string): number {
+    return Math.min(this.concurrency, this.#capped.get(queue)?.limit ?? Infinity)
+  }
+
+  #lend(hasRoom: (queue: string) => boolean): string | null {
+    const queue = this.limiter?.takeSlot(hasRoom) ?? null
+    if (queue !== null) this.#count(queue, 1)
+    return queue
+  }
+
+  readonly #takesOrdinarySlots = (queue: string): boolean =>
+    this.#hasRoom(queue) && this.extra?.lendsTo(queue) !== true
 
   #findSpec(queue: string): QueueSpec | undefined {
     return this.options.app.queueDeclarations?.get(queue)?.queues?.[0]
