@@ -2,11 +2,12 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, vi } from 'vitest'
 import type { BrokerKind } from '../stock-celery.ts'
+import type { Play } from './comparison.ts'
 import { patiently, useProbes } from './probe-rig.ts'
 
 /** The application of `pools.py`, with ways to call its tasks and to read the files that they write. */
-export async function usePools(broker: BrokerKind) {
-  const probes = await useProbes(broker)
+export async function usePools(broker: BrokerKind, play: Partial<Play> = {}) {
+  const probes = await useProbes(broker, play)
   const { app, folder } = probes
   const send = (taskId: string, task: string, args: (string | number)[] = [], options = {}) =>
     app.sendTask(task, args, {}, { taskId, ...options })

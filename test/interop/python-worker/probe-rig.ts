@@ -8,7 +8,7 @@ import { Celeriac } from '@celeriac/tasks'
 import { expect, onTestFinished, vi } from 'vitest'
 import { cliPath } from '../../support/processes.ts'
 import type { BrokerKind } from '../stock-celery.ts'
-import { openShop } from './comparison.ts'
+import { openShop, type Play } from './comparison.ts'
 
 export const patiently = { timeout: 120_000, interval: 50 }
 
@@ -23,8 +23,8 @@ export function isRunning(pid: string): boolean {
 }
 
 /** The application of `probes.py` on names of its own, a TypeScript caller, and a way to start workers. */
-export async function useProbes(broker: BrokerKind) {
-  const shop = await openShop({ broker })
+export async function useProbes(broker: BrokerKind, play: Partial<Play> = {}) {
+  const shop = await openShop({ ...play, broker })
   const { names, redis } = shop
   const app = new Celeriac({
     broker: names.broker,
