@@ -26,6 +26,7 @@ import {
 } from '@celeriac/queue/failures'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { findStoredEnds, requireHistory, toCallFilter, type CallDeps } from './call-selection.ts'
+import { toProgress } from './plain-task-view.ts'
 import { toStepViews } from './step-views.ts'
 
 interface Reader {
@@ -215,10 +216,22 @@ const taskStates: Readonly<Record<CallState, TaskState>> = {
   revoked: 'REVOKED',
 }
 
+const progressFields = ['current', 'total'].map(
+  (name) => new RegExp(`[{,] ?'?${name}'?: (\\d{1,15}(?:\\.\\d+)?)(?:,| ?})`),
+)
+
+/** The result of a running call is the display text of its progress, in the notation of Python or JavaScript. */
+function readProgress(text: string): { readonly current: number; readonly total: number } | null {
+  const [current, total] = progressFields.map((field) => field.exec(text)?.[1])
+  return current === undefined || total === undefined
+    ? null
+    : { current: Number(current), total: Number(total) }
+}
+
 /** A recorded call in the shape of `GET /tasks/{id}`. Its value is display text. */
 export function recordedTaskView(call: RecordedCallDetails): TaskView {
-  const state = taskStates[call.state]
-  const done = Number(state === 'SUCCESS')
+  const told = call.state === 'running' ? readProgress(call.result ?? '') : null
+  const state = told === null ? taskStates[call.state] : 'PROGRESS'
   const hasEnded = state === 'SUCCESS' || state === 'FAILURE' || state === 'REVOKED'
   const error = {
     code: 'TASK_FAILED',
@@ -231,7 +244,7 @@ export function recordedTaskView(call: RecordedCallDetails): TaskView {
     id: call.taskId,
     state,
     is_cancelling: call.revokedAt !== null && !hasEnded,
-    progress: { n: done, total: 1, percent: 100 * done, message: '' },
+    progress: toProgress(told ?? { current: Number(state === 'SUCCESS'), total: 1 }, state),
     run_id: null,
     dag_name: null,
     stages: [],

@@ -1,4 +1,5 @@
 export { plainTaskView } from './plain-task-view.ts'
+export { readCallLog } from './call-logs.ts'
 export type { CallDeps } from './call-selection.ts'
 export { listCalls, measureCalls, readCall, recordedTaskView } from './call-views.ts'
 export { createBrokerCheck } from './broker-check.ts'

@@ -48,18 +48,11 @@ export function plainTaskView({
   const hasEnded = state === 'SUCCESS' || state === 'FAILURE' || state === 'REVOKED'
   const progress = state === 'PROGRESS' ? progressSchema.safeParse(result) : null
   const told = progress?.success === true ? progress.data : { current: state === 'SUCCESS' ? 1 : 0, total: 1 }
-  const most = state === 'SUCCESS' ? 1 : 0.9999
-  const share = told.total > 0 ? Math.min(most, Math.max(0, told.current / told.total)) : 0
   return {
     id: taskId,
     state,
     is_cancelling: false,
-    progress: {
-      n: told.current,
-      total: told.total,
-      percent: Number((100 * share).toFixed(2)),
-      message: states[status] === undefined ? status : '',
-    },
+    progress: toProgress(told, state, states[status] === undefined ? status : ''),
     run_id: null,
     dag_name: null,
     stages: [],
@@ -78,6 +71,15 @@ export function plainTaskView({
     started_at: null,
     finished_at: hasEnded ? instantOf(doneAt ?? null) : null,
   }
+}
+
+export function toProgress(
+  { current, total }: { readonly current: number; readonly total: number },
+  state: TaskState,
+  message = '',
+): TaskView['progress'] {
+  const share = total > 0 ? Math.min(state === 'SUCCESS' ? 1 : 0.9999, Math.max(0, current / total)) : 0
+  return { n: current, total, percent: Number((100 * share).toFixed(2)), message }
 }
 
 function withoutMessage(result: unknown): unknown {

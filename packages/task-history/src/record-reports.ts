@@ -62,6 +62,7 @@ function toReport(record: HistoryRecord): CallReport {
     message: record.message ? JSON.stringify(record.message) : (record.message_omitted ?? undefined),
     retryOf: record.retry_of ?? undefined,
     scheduledAt: record.scheduled_at ?? undefined,
+    log: record.log ?? undefined,
     steps: record.steps ? toSteps(record.steps) : undefined,
   }
 }

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { taskCallExamples } from '../../../scheduler/src/api/examples/task-calls.ts'
+import { taskExamples } from '../../../scheduler/src/api/examples/task.ts'
 import { problem, stubServer, type Respond } from '../cli-harness.ts'
 
 async function serve(respond: Respond) {
@@ -46,6 +47,20 @@ test('filters become the query, and an empty list says whether the whole history
   expect(query).toEqual({ name: 'add', state: 'failed,rejected', since: until, limit: '50' })
   recorded = [taskCallExamples['TaskCallSummary']]
   expect((await run(...args)).out).toBe('no calls match')
+})
+
+test("a plain task's log is followed through its retry, and cannot act on the terminal", async () => {
+  let latest = 1
+  const { run } = await serve(({ url }) => {
+    const query = new URLSearchParams(url.split('?')[1])
+    if (!url.includes('/logs')) return { body: { ...taskExamples['Task'], state: 'SUCCESS' } }
+    const attempt = Number(query.get('attempt') ?? latest)
+    if (query.has('offset')) latest = 2
+    const lines = [{ at: until, stream: 'stdout', text: `INFO try ${attempt}\n\u001b[2J` }]
+    return { body: { attempt, lines, next_offset: 1, complete: true, stage: '' } }
+  })
+  const { out } = await run('task', 'logs', 'f47ac10b-58cc-4372-a567-0e02b2c3d479', '-f')
+  expect(out.split('\n')).toEqual(['INFO try 1', '\\x1b[2J', 'INFO try 2', '\\x1b[2J'])
 })
 
 test('arguments, errors and tracebacks cannot act on the terminal or forge a line', async () => {

@@ -18,7 +18,9 @@ import { defineRoute, ok, type Route } from '../http/route.ts'
 import { withExactArguments } from './exact-bodies.ts'
 
 /** Arguments often hold personal data. Results are as visible as in `GET /tasks/{id}`. */
-const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null && mayUse(caller, 'editor') })
+export const toReader = (caller: Caller | null) => ({
+  maySeeArguments: caller !== null && mayUse(caller, 'editor'),
+})
 
 export const callsRetried = { action: 'task.retry', text: 'calls of plain tasks were retried' }
 

@@ -10,7 +10,13 @@ import {
 } from '@celeriac/contracts'
 import { AppError, type PlanOperator, type RunRecord } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
-import { recordedTaskView, revokeCalls, type CallDeps, plainTaskView } from '@celeriac/task-history'
+import {
+  readCallLog,
+  recordedTaskView,
+  revokeCalls,
+  type CallDeps,
+  plainTaskView,
+} from '@celeriac/task-history'
 import {
   requestCancel,
   taskEvents,
@@ -29,6 +35,7 @@ import { readLogs } from '../runs/log-routes.ts'
 import { maySeeSensitive, isRunId } from '../runs/operator-task.ts'
 import { taskParams } from '../http/path-params.ts'
 import { runCancelled } from '../runs/change-routes.ts'
+import { toReader } from './call-routes.ts'
 
 export interface TaskDeps extends ChangeRunDeps, Pick<CallDeps, 'history' | 'taskBroker' | 'newId'> {
   readonly algorithms: AlgorithmCatalog
@@ -120,6 +127,8 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
     reads: 'task',
     summary:
       'Log lines of one stage of a task from a byte offset; to follow the log, repeat the request with `next_offset`.',
+    description:
+      'For a plain task in the task history, these are the latest records that it has logged. They need the editor role. Offsets then count records, and `stage` is empty.',
     access: 'viewer',
     params: taskParams,
     query: taskLogsQuerySchema,
@@ -135,7 +144,14 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
       },
     },
     async handle({ params: { id }, query: { stage, ...query }, caller }, deps) {
-      const operator = stage ?? mainStageOf(await findTaskRun(id, deps), deps)
+      const run = isRunId(id) ? await deps.store.findRunOutline(id) : null
+      if (run === null) {
+        const [call] = (await deps.history?.findCalls([id])) ?? []
+        if (call === undefined)
+          return refusePlain(id, deps, 'the task history has no record of this plain task, and so no log')
+        return { status: 200, body: { ...readCallLog(call, query, toReader(caller)), stage: '' } }
+      }
+      const operator = stage ?? mainStageOf(run, deps)
       const page = await readLogs({ id, operator }, query, caller, deps).catch((error: unknown) =>
         unknownRun(error, id, deps),
       )
@@ -199,21 +215,13 @@ async function cancelTask(id: string, deps: TaskDeps): Promise<void> {
 const taskNotFound = (id: string): AppError =>
   new AppError('NOT_FOUND_TASK', 'there is no such task', { details: { task_id: id } })
 
-/** The run behind a task. Throws NOT_FOUND_TASK, CONFLICT_TASK_PLAIN. */
-async function findTaskRun(id: string, deps: TaskDeps): Promise<RunRecord> {
-  const run = isRunId(id) ? await deps.store.findRunOutline(id) : null
-  return run ?? refusePlain(id, deps)
-}
-
-async function refusePlain(id: string, deps: TaskDeps): Promise<never> {
+async function refusePlain(
+  id: string,
+  deps: TaskDeps,
+  message = 'the task is a plain task, not a run: only its worker can handle this request',
+): Promise<never> {
   const { state } = await readPlainTask(id, deps)
-  throw new AppError(
-    'CONFLICT_TASK_PLAIN',
-    'the task is a plain task, not a run: only its worker can handle this request',
-    {
-      details: { task_id: id, state },
-    },
-  )
+  throw new AppError('CONFLICT_TASK_PLAIN', message, { details: { task_id: id, state } })
 }
 
 async function unknownRun(error: unknown, id: string, deps: TaskDeps): Promise<never> {

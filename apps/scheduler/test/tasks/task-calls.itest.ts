@@ -88,6 +88,37 @@ test('a call is shown with its attempts and relatives, never its message, and to
   expect((await get('task-stats?interval_s=1')).detail).toContain('raise interval_s')
 })
 
+test('a running call shows its progress, and editors follow its log through a retry', async () => {
+  const at = Date.now()
+  const report = (attempt: number, state: string, count: number, texts: string[], fields = {}) => ({
+    taskId: 'talks',
+    source: 'record',
+    worker: 'w',
+    attempt,
+    state,
+    at: at + attempt * 1_000 + count,
+    log: { count, lines: texts.map((text) => ({ at, level: 'INFO', text })) },
+    ...fields,
+  })
+  const read = async (query = '') => {
+    const { lines, attempt, next_offset: next, complete } = await get(`tasks/talks/logs${query}`)
+    return [attempt, lines.map(({ text }) => text), next, complete]
+  }
+  await record(report(0, 'running', 1, ['a'], { result: "{'current': 40, 'total': 100}" }))
+  expect(await get('tasks/talks')).toMatchObject({ state: 'PROGRESS', progress: { n: 40, percent: 40 } })
+  expect(await read()).toEqual([1, ['INFO a'], 1, false])
+  // A record may arrive after a later one.
+  await record(report(0, 'retrying', 5, ['d', 'e']), report(0, 'running', 2, ['a', 'b']))
+  await record(report(1, 'succeeded', 1, ['again']))
+  expect(await read()).toEqual([2, ['INFO again'], 1, true])
+  const gap = '2 earlier records are not kept'
+  expect(await read('?attempt=1&offset=1')).toEqual([1, [gap, 'INFO d', 'INFO e'], 5, true])
+  expect(await read('?attempt=1&offset=3&limit=1')).toEqual([1, ['INFO d'], 4, false])
+  expect(await read('?attempt=1&before=end&limit=1')).toEqual([1, ['INFO e'], 5, true])
+  const token = await tokenOf(api.store, 'viewer', { kind: 'session', role: 'viewer', scopes: ['read'] })
+  expect((await get('tasks/talks/logs', { token })).code).toBe('AUTH_FORBIDDEN')
+})
+
 test('the task routes find a call that only the history knows, and cancel revokes it', async () => {
   await record(failure('ended', 'any'), {
     taskId: 'waits',
@@ -100,7 +131,7 @@ test('the task routes find a call that only the history knows, and cancel revoke
     state: 'FAILURE',
     error: { message: 'ValueError: no', traceback: 'at line 1' },
   })
-  expect((await get('tasks/ended/logs')).code).toBe('CONFLICT_TASK_PLAIN')
+  expect(await get('tasks/ended/logs')).toMatchObject({ attempt: 1, lines: [], complete: true })
   expect((await post('tasks/ended/cancel')).code).toBe('CONFLICT_TASK_FINISHED')
   expect((await get('tasks/waits')).state).toBe('QUEUED')
   expect((await post('tasks/waits/cancel')).state).toBe('REVOKED')

@@ -45,6 +45,9 @@ export const historyLimits = {
   /** A call has this many tags of this length. */
   tags: 10,
   tag: 128,
+  /** A record holds the end of its attempt's log. A line can be as long as a traceback. */
+  logLines: 500,
+  logCharacters: 32_000,
 } as const
 
 export { maskedValue, secretKeyPattern } from '@celeriac/core'
@@ -93,6 +96,13 @@ const stepSchema = z.object({
   child_count: count,
 })
 
+export const callLogLineSchema = z.object({ at: instant, level: name, text: text(historyLimits.traceback) })
+export type HistoryLogLine = z.output<typeof callLogLineSchema>
+
+/** The latest of the `count` records that an attempt has logged, masked. */
+export const callLogSchema = z.object({ count, lines: list(callLogLineSchema, historyLimits.logLines) })
+export type HistoryLog = z.output<typeof callLogSchema>
+
 /** One state of one attempt. `id`, `retries` and `nesting` identify the attempt. */
 const recordSchema = z.object({
   id: name,
@@ -138,6 +148,7 @@ const recordSchema = z.object({
   scheduled_at: instant.nullish(),
   /** Some of the `count` steps of a durable call, masked. `at` is their latest change, by the journal's clock. */
   steps: z.object({ at: instant, count, items: list(stepSchema, historyLimits.steps) }).nullish(),
+  log: callLogSchema.nullish(),
 })
 export type HistoryRecord = z.output<typeof recordSchema>
 

@@ -58,6 +58,12 @@ export interface CallSteps {
   readonly items: readonly CallStep[]
 }
 
+/** The latest of the `count` records that an attempt has logged. */
+export interface CallLog {
+  readonly count: number
+  readonly lines: readonly { readonly at: Instant; readonly level: string; readonly text: string }[]
+}
+
 /** One observation of a call. Absent fields are unknown. */
 export interface CallReport {
   readonly taskId: string
@@ -96,6 +102,7 @@ export interface CallReport {
   /** The due time, if workers have fired the call for a schedule. The failure of such a call is notified. */
   readonly scheduledAt?: Instant | undefined
   readonly steps?: CallSteps | undefined
+  readonly log?: CallLog | undefined
   /**
    * Marks an end that a scheduler inferred for a call in this state. It is dropped if the call has moved on, and any later
    * report replaces it.
@@ -154,6 +161,8 @@ export interface RecordedCallDetails extends RecordedCall {
   readonly attempts: readonly CallAttempt[]
   readonly message: string | null
   readonly steps?: CallSteps | undefined
+  /** The log of each of `attempts`. Absent if none has one. */
+  readonly logs?: readonly (CallLog | null)[] | undefined
 }
 
 /** A call must match every given field. */

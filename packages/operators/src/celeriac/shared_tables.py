@@ -124,6 +124,8 @@ HISTORY_LIMITS: Final = {
     "stepOutcome": 200,
     "tags": 10,
     "tag": 128,
+    "logLines": 500,
+    "logCharacters": 32000,
 }
 BUNDLE_LIMITS: Final = {
     "files": 5000,

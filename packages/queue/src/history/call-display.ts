@@ -80,6 +80,21 @@ export class CallDisplay {
     }
   }
 
+  /** Shows a record of the call's log: its message, its fields, and the stacks of their errors. */
+  logText(fields: unknown, message: unknown): string {
+    if (this.#hidesOutput) return maskedValue
+    try {
+      const entries = Object.entries(fields instanceof Error ? { err: fields } : (fields ?? {}))
+      const stacks = entries.flatMap(([, value]) => (hasStack(value) ? `\n${value.stack}` : []))
+      const others = entries.filter(([, value]) => !hasStack(value))
+      const shown = others.length === 0 ? '' : ` ${this.#repr(Object.fromEntries(others))}`
+      const text = `${typeof message === 'string' ? message : ''}${shown}${stacks.join('')}`
+      return cutMiddle(this.#maskText(text, Infinity))
+    } catch {
+      return '<unreadable>'
+    }
+  }
+
   /** With `isOwn`, the worker made the error, so it cannot repeat an argument. */
   failure({ exception, traceback }: TaskFailure, isOwn: boolean): FailureFields {
     // A plain `Error` crosses the wire as Python's `Exception`.
@@ -148,6 +163,9 @@ export class CallDisplay {
     return hideSecrets(maskKnownSecrets(text.slice(0, 2 * shownLength)))
   }
 }
+
+const hasStack = (value: unknown): value is { stack: string } =>
+  typeof (value as { stack?: unknown } | null)?.stack === 'string'
 
 const hasToJson = (value: unknown): value is { toJSON(): unknown } =>
   isContainer(value) && typeof value['toJSON'] === 'function'

@@ -205,6 +205,7 @@ function charactersOf(record: HistoryRecord): number {
   let characters = record.message
     ? record.message.body.length + JSON.stringify(record.message.headers).length
     : 0
+  for (const line of record.log?.lines ?? []) characters += line.text.length + 16
   if (record.steps) characters += JSON.stringify(record.steps).length
   for (const value of Object.values(record)) characters += typeof value === 'string' ? value.length + 8 : 8
   return characters

@@ -2,11 +2,12 @@ import { callKeyOf, exceptionOf, type MessageCodec, type TaskMeta, type TaskValu
 import {
   awaitedHeader,
   retryOfHeader,
+  type HistoryLogLine,
   type HistoryRecord,
   type HistoryState,
 } from '@celeriac/contracts/task-messages'
 import type { AppError, CallError, Clock, Delivery } from '@celeriac/core'
-import { errorTypeOf } from '@celeriac/runtime'
+import { errorTypeOf, type Logger } from '@celeriac/runtime'
 import { waitedHeader, type JournalState } from '../durable/journal-records.ts'
 import { answersStep } from '../failures/answers-step.ts'
 import { describeInput } from '../failures/failure-input.ts'
@@ -16,6 +17,8 @@ import { unknownTaskLabel } from '../worker/plain/metrics.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { Settlement, TaskEnd } from '../worker/plain/settling/settlement.ts'
 import { attemptRecord, toInstant } from './attempt-record.ts'
+import { CallDisplay } from './call-display.ts'
+import { CallLog, tapLogger, type CallOutput } from './call-log.ts'
 import { CallRecords, type CallRecord, type CallRecordsOptions } from './call-records.ts'
 import { HistoryPolicies, type HistorySettings, type KnownTasks } from './history-options.ts'
 import { afterUnref, HistorySender, type HistorySenderOptions } from './history-sender.ts'
@@ -37,6 +40,8 @@ export interface WorkerHistoryOptions extends HistorySenderOptions, CallRecordsO
   readonly settings: HistorySettings
   readonly tasks: KnownTasks
   readonly failures: FailureWriter | null
+  /** Subscribes to the output of calls that run in Python. */
+  readonly watchOutput?: (listener: (output: CallOutput) => void) => void
   /** Lists the tasks that have a slot. */
   readonly active: () => readonly PlainTask[]
 }
@@ -73,10 +78,14 @@ export class WorkerHistory {
   readonly #samplers = { succeeded: new Sampler(), running: new Sampler(), waiting: new Sampler() }
   /** Their start is recorded, so their end must be. */
   readonly #running = new WeakSet<PlainTask>()
-  /** Their progress or steps have changed since their last record. */
+  /** Their progress, log or steps have changed since their last record. */
   readonly #changed = new WeakSet<PlainTask>()
   readonly #journals = new WeakMap<PlainTask, JournalState>()
   readonly #progress = new WeakMap<PlainTask, TaskValue>()
+  readonly #shownProgress = new WeakMap<PlainTask, string>()
+  readonly #logs = new WeakMap<PlainTask, CallLog>()
+  /** Finds the sender of an output. It is rebuilt when it misses, so that a silent call costs nothing. */
+  #byAttempt = new Map<string, PlainTask>()
   #cancelWatch: (() => void) | null = null
   #cancelAcknowledgedWatch: (() => void) | null = null
 
@@ -88,6 +97,7 @@ export class WorkerHistory {
     this.#options = options
     this.#clock = options.clock
     this.#sender = new HistorySender(options)
+    options.watchOutput?.((output) => this.#noteOutput(output))
   }
 
   /** The task goes back to the broker until its ETA. */
@@ -111,6 +121,23 @@ export class WorkerHistory {
     this.#progress.set(task, progress)
     this.#changed.add(task)
     this.watchRunning()
+  }
+
+  /** The further records of a call hold the end of what its handler writes to this logger. */
+  recordLog(task: PlainTask, logger: Logger): Logger {
+    if (!this.policies.of(task.name).isRecorded) return logger
+    let display: CallDisplay | undefined
+    return tapLogger(logger, (level, fields, message) => {
+      if (!this.#sender.takesRecords) return
+      try {
+        display ??= new CallDisplay(readSentCall(task, this.codec), this.policies)
+      } catch {
+        // Without the call's secrets, nothing can be masked.
+        return
+      }
+      if (task.hasPrivateOutcome) display.hideOutput()
+      this.#noteLine(task, { at: this.#clock.now(), level, text: display.logText(fields, message) })
+    })
   }
 
   /** The further records of a durable call describe these steps. While it runs, one is sent once a second at most. */
@@ -219,6 +246,28 @@ export class WorkerHistory {
     return all(this.#sender.stop(), this.records.flush())
   }
 
+  #noteOutput({ id, retries, progress, line }: CallOutput): void {
+    const key = `${id}/${retries}`
+    if (this.#byAttempt.get(key)?.running == null) {
+      const running = this.#options.active().filter((task) => task.running !== null)
+      this.#byAttempt = new Map(running.map((task) => [`${task.id}/${task.call.retries}`, task]))
+    }
+    const task = this.#byAttempt.get(key)
+    if (task === undefined) return
+    if (line !== undefined) return this.#noteLine(task, line)
+    this.#shownProgress.set(task, progress ?? '')
+    this.#changed.add(task)
+    this.watchRunning()
+  }
+
+  #noteLine(task: PlainTask, line: HistoryLogLine): void {
+    const log = this.#logs.get(task) ?? new CallLog()
+    log.add(line)
+    this.#logs.set(task, log)
+    this.#changed.add(task)
+    this.watchRunning()
+  }
+
   #track(task: PlainTask, state: CallRecord['state'] | undefined): void {
     if (state !== undefined && this.policies.of(task.name).hasTags)
       this.records.add(task.name, () => readSentCall(task, this.codec), task.queue, state)
@@ -258,6 +307,9 @@ export class WorkerHistory {
     this.#changed.delete(task)
     return this.#sender.add(() => {
       const record = taskRecord(task, state, this.#clock.now(), this, ending, progress)
+      if (state === 'running' && this.#shownProgress.has(task)) record.result = this.#shownProgress.get(task)
+      const log = (ending?.end.kind === 'settled' && ending.end.log) || this.#logs.get(task)?.describe()
+      if (log !== undefined) record.log = log
       if (journal === undefined) return record
       record.steps = selectSteps(journal)
       // The recorder puts `running` last within one millisecond, and would then presume the waiting call lost.

@@ -1,5 +1,5 @@
 import type { Client } from '@celeriac/client'
-import type { LogPageView } from '@celeriac/contracts/http'
+import { isEndTaskState, type LogPageView } from '@celeriac/contracts/http'
 import { isFinalTaskState } from '@celeriac/core'
 import { Option } from 'commander'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -89,6 +89,32 @@ export async function printLog(client: Client, key: OperatorKey, flags: LogFlags
       attempt = next
       offset = 0
       continue
+    }
+    await delay(followMs, undefined, { signal: cli.signal() })
+  }
+}
+
+/** Prints the log of a plain task. A follower goes on with each later attempt, until the call has ended. */
+export async function printCallLog(
+  client: Client,
+  id: string,
+  first: number,
+  flags: LogFlags,
+  cli: Cli,
+): Promise<void> {
+  for (let [attempt, offset] = [first, 0]; ;) {
+    const read = (): Promise<LogPageView> => client.getTaskLogs(id, { attempt, offset, limit: pageLines })
+    const page = await (flags.follow === true ? readThroughOutage(read, cli) : read())
+    // A record may hold a traceback.
+    const split = page.lines.flatMap((line) => line.text.split('\n').map((text) => ({ ...line, text })))
+    printLines(flags.json === true ? page : { ...page, lines: split }, flags, cli)
+    await cli.io.drained()
+    if (flags.follow !== true || (page.complete && flags.attempt !== undefined)) return
+    offset = page.next_offset
+    if (page.complete) {
+      const hasEnded = isEndTaskState((await client.getTask(id)).state)
+      if ((await client.getTaskLogs(id, { limit: 1 })).attempt > attempt) [attempt, offset] = [attempt + 1, 0]
+      else if (hasEnded) return
     }
     await delay(followMs, undefined, { signal: cli.signal() })
   }

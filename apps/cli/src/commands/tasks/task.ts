@@ -8,7 +8,7 @@ import { defineClientCommand, defineCommand, exampleId } from '../../define-comm
 import { callLines } from '../../output/call-lines.ts'
 import { taskLines } from '../../output/task-lines.ts'
 import { defineCallCommand, findScheduler } from '../../tasks/call-source.ts'
-import { printLog } from '../runs/logs.ts'
+import { printCallLog, printLog } from '../runs/logs.ts'
 import { wholeNumber } from '../options.ts'
 import { taskRetryCommand, taskRevokeCommand } from './task-changes.ts'
 import {
@@ -92,7 +92,7 @@ export const taskCommand: AddCommands = (program, cli) => {
     })
 
   defineClientCommand(task, 'logs', { jsonLines: 'logLine' })
-    .description('print the log of one stage of a task')
+    .description('print the log of a plain task, or of one stage of a run')
     .examples(`celeriac task logs ${exampleId} -f --stage train`)
     .argument(...taskArgument)
     .option('--stage <operator>', 'operator id (default: the training operator, otherwise the last one)')
@@ -102,6 +102,7 @@ export const taskCommand: AddCommands = (program, cli) => {
       const client = await connect(flags)
       const id = await taskIdOf(client, given)
       const page = await client.getTaskLogs(id, { stage, limit: 1 })
+      if (page.stage === '') return printCallLog(client, id, flags.attempt ?? page.attempt, flags, cli)
       await printLog(client, { runId: id, operatorId: page.stage }, flags, cli)
       await io.drained()
     })

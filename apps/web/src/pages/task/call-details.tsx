@@ -12,6 +12,7 @@ import { When } from '../../ui/format.tsx'
 import { Card, Facts, Grid, Page } from '../../ui/page.tsx'
 import { Attempts, Waited } from './attempts.tsx'
 import { CallActions } from './call-actions.tsx'
+import { CallLog } from './call-log.tsx'
 import { Steps } from './steps.tsx'
 import styles from './task.module.css'
 import { Workflow } from './workflow.tsx'
@@ -62,6 +63,7 @@ export function CallDetails({ call, error, refetch, children }: CallDetailsProps
       <Failure call={call} />
       <Steps call={call} />
       <Values call={call} />
+      <CallLog call={call} />
       {call.attempts.length > 1 && <Attempts call={call} />}
       {hasWorkflow && <Workflow call={call} />}
       {call.source === 'event' && <p className="hint">{t('call.fromEvents')}</p>}

@@ -111,13 +111,10 @@ export class TaskRun implements JobHost {
 
   /** It is made on first use, because most tasks log nothing. */
   get logger(): Logger {
+    if (this.#logger !== undefined) return this.#logger
     const { name, id, queue } = this.#received
-    return (this.#logger ??= this.#deps.logger.child({
-      task: name,
-      task_id: id,
-      queue,
-      ...traceFields(this.#span?.context),
-    }))
+    const fields = { task: name, task_id: id, queue, ...traceFields(this.#span?.context) }
+    return (this.#logger = this.#deps.history.recordLog(this.#received, this.#deps.logger.child(fields)))
   }
 
   /** Runs the handler and settles the task. Never rejects. */

@@ -19,12 +19,12 @@ const callColumns = sql.raw(`
 function readCall({
   reports,
   ...row
-}: CallRow): [RecordedCall, Pick<RecordedCallDetails, 'attempts' | 'steps'>] {
-  const { call, attempts, steps } = summarizeCall(JSON.parse(reports) as StoredReport[], false)
+}: CallRow): [RecordedCall, Pick<RecordedCallDetails, 'attempts' | 'steps' | 'logs'>] {
+  const { call, attempts, steps, logs } = summarizeCall(JSON.parse(reports) as StoredReport[], false)
   const hasExpired = row.state !== call.state && row.revokedAt === null
   return [
     { ...call, ...row, reason: hasExpired ? 'expired' : call.reason },
-    { attempts, ...(steps && { steps }) },
+    { attempts, ...(steps && { steps }), ...(logs.some(Boolean) && { logs }) },
   ]
 }
 

@@ -25,6 +25,7 @@ const callFields = [
 const keptFirst = 4
 const keptLast = 96
 const keptTracebacks = 10
+const keptLogs = 3
 
 export const keyOfReport = ({ source, nesting = 0, attempt, state, at, worker }: StoredReport): string =>
   `${source} ${nesting} ${attempt} ${state} ${at} ${worker}`
@@ -52,14 +53,14 @@ const compareByPrecedence = (a: StoredReport, b: StoredReport): number =>
 export const decidesArguments = ({ source, worker, args, message }: StoredReport): boolean =>
   source === 'record' && (worker ?? args ?? message) !== undefined
 
-/** A running call reports its progress as its result. Only the latest is kept, or it would displace earlier attempts. */
+/** A running call reports its log, and its progress as its result. Only the latest is kept, or it would displace earlier attempts. */
 const isOldProgress = (report: StoredReport, all: readonly StoredReport[]): boolean =>
   report.state === 'running' &&
-  report.result !== undefined &&
+  (report.result ?? report.log) !== undefined &&
   all.some(
     (later) =>
       later.at > report.at &&
-      later.result !== undefined &&
+      (later.result ?? later.log) !== undefined &&
       keyOfReport({ ...later, at: report.at }) === keyOfReport(report),
   )
 
@@ -82,6 +83,17 @@ function dropOldSteps(reports: readonly StoredReport[]): readonly StoredReport[]
   })
 }
 
+/** Each report holds the whole kept log of its attempt, so only the latest one of the latest attempts needs it. */
+function dropOldLogs(reports: readonly StoredReport[]): void {
+  const attempts = new Set<string>()
+  const withLogs = reports.filter(({ log }) => log !== undefined)
+  for (const report of withLogs.sort(compareByPrecedence).reverse()) {
+    const attempt = `${report.nesting ?? 0} ${report.attempt}`
+    if (attempts.has(attempt) || attempts.size >= keptLogs) report.log = undefined
+    else attempts.add(attempt)
+  }
+}
+
 /** Returns copies of distinct reports, oldest first, without what is redundant or beyond the bounds. */
 export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
   const reports = hideUnmaskedErrors(dropOldSteps(given))
@@ -101,6 +113,7 @@ export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
   }
   for (const report of reports.filter(({ error }) => error !== undefined).slice(0, -keptTracebacks))
     report.error &&= { ...report.error, traceback: null }
+  dropOldLogs(reports)
   return reports.filter(
     (report, index) =>
       index < keptFirst ||

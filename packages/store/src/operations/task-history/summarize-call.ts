@@ -1,6 +1,7 @@
 import {
   presumedEndReasons,
   type CallAttempt,
+  type CallLog,
   type CallState,
   type CallSteps,
   type Instant,
@@ -20,6 +21,7 @@ export interface CallSummary {
   readonly call: Omit<RecordedCall, 'taskId' | 'changedAt' | 'retriedAs' | 'revokedAt'>
   readonly attempts: readonly CallAttempt[]
   readonly steps: CallSteps | null
+  readonly logs: readonly (CallLog | null)[]
   /** Null unless the call waits for a first attempt, whose success may go unrecorded. */
   readonly dueAt: Instant | null
   /** Null unless the call waits at the broker. */
@@ -88,6 +90,7 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
     },
     attempts,
     steps,
+    logs: groups.map(([, group]) => pick(group, 'log')),
     dueAt:
       waiting !== undefined && latestPlace === 0 && retryOf === null && steps === null
         ? Math.max(dueAt ?? 0, waiting.at)

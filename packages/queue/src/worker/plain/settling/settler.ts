@@ -1,5 +1,6 @@
 /** Python tasks are settled by Celery's own code. The worker then only acknowledges, counts and records them. */
 import type { TaskCall, TaskValue } from '@celeriac/celery'
+import type { HistoryLog } from '@celeriac/contracts/task-messages'
 import type { Delivery, Instant, JsonObject } from '@celeriac/core'
 import type { Acknowledgement } from '../../delivery/received-task.ts'
 
@@ -17,6 +18,8 @@ export interface SettledEnd {
   readonly events: readonly (readonly [type: string, fields: JsonObject])[]
   /** Fields of the history's record, which are masked already. */
   readonly shown: Readonly<Record<string, string | null>>
+  /** Absent if the call has logged nothing, or its process could not report its end. */
+  readonly log?: HistoryLog | undefined
 }
 
 /** The end of a call whose own process cannot report it. */
