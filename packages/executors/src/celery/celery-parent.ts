@@ -99,11 +99,11 @@ export class CeleryParent {
   }
 
   /** Resolves with the child's process id, or with 0 if there is none. The listener hears of its exit in either case. */
-  async fork(listener: ForkListener): Promise<number> {
+  async fork(listener: ForkListener, { isAsync = false } = {}): Promise<number> {
     const id = String(++this.#forks)
     this.listenTo(id, listener)
     try {
-      return Number(await this.ask({ type: 'fork', child_id: id }))
+      return Number(await this.ask({ type: 'fork', child_id: id, isAsync }))
     } catch (error) {
       this.#onExit(id, messageOf(error))
       return 0

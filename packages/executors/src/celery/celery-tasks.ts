@@ -5,6 +5,8 @@ import { isAppError, messageOf, type JsonValue } from '@celeriac/core'
 import { Celeriac, type PlainTasksOptions, type RegisteredTask } from '@celeriac/queue'
 import { tasksPerSecond, unreadBody, type AppLimits } from '@celeriac/queue/worker'
 import type { Logger } from '@celeriac/runtime'
+import { AsyncPool } from './async-pool.ts'
+import { joinPools, planAsyncSlots } from './async-tasks.ts'
 import { listBeatEntries, planBeatService } from './beat-entries.ts'
 import type { BeatServicePlan } from './beat-service.ts'
 import { addLimits, readableFormats } from './celery-limits.ts'
@@ -65,7 +67,8 @@ export async function describeCeleryTasks(
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
   const names = [...tasks.keys()].toSorted()
   const settler = new CelerySettler(parent, manifest.accept, logger)
-  const pool = createPool(parent, settler, manifest, logger)
+  const asyncPool = new AsyncPool(parent, settler, manifest, logger)
+  const pool = joinPools(createPool(parent, settler, manifest, logger), asyncPool, manifest)
   // Nothing can start any more, so the calls that wait for a child go back to their queue.
   void parent.ended.then(() => pool.stop())
   const restartPool = async (given: object): Promise<JsonValue> => {
@@ -99,6 +102,7 @@ export async function describeCeleryTasks(
       queues: manifest.consumed,
       isolation: 'process',
       pools: [pool],
+      createExtraSlots: planAsyncSlots(manifest, limits),
       countsCrashes: true,
       prefetchMultiplier: manifest.prefetch_multiplier || 1_000, // Celery's 0 means no limit.
       prefetches: delivery.prefetches,

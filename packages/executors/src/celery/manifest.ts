@@ -46,6 +46,7 @@ const taskSchema = z.object({
   celeriac: optionSchema,
   /** With that option, every named parameter and its default. */
   defaults: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).nullable()),
+  is_async: z.boolean(),
   serializer: z.string(),
   options: z.object({
     acksLate: z.boolean(),
@@ -90,6 +91,8 @@ const manifestSchema = z.object({
   accept: z.array(z.string()),
   pool: z.enum(['prefork', 'threads', 'gevent', 'solo']),
   concurrency: z.int().positive(),
+  /** The most calls of `async def` tasks at a time. */
+  async_concurrency: z.int().positive(),
   prefetch_multiplier: z.int().nonnegative(),
   delivery: deliverySchema,
   time_limit: seconds,

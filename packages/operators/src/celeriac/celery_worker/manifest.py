@@ -15,6 +15,7 @@ from . import Frame, Problems
 from .application import list_own_commands, list_warnings
 from .beat import Beat
 from .brokers import find_backend_store, find_broker_url
+from .coroutines import is_async, read_concurrency
 from .delivery import describe_delivery
 from .pools import name_pool
 
@@ -47,6 +48,7 @@ def describe_worker(worker: Any, beat: Beat | None, problems: Problems) -> Frame
         "accept": sorted(prepare_accept_content(conf.accept_content)),  # type: ignore[no-untyped-call]
         "pool": name_pool(worker.pool_cls),
         "concurrency": worker.pool.limit,
+        "async_concurrency": read_concurrency(app, problems),
         "prefetch_multiplier": 1 if conf.get("worker_disable_prefetch") else worker.prefetch_multiplier,
         "delivery": describe_delivery(worker),
         "time_limit": worker.time_limit or None,
@@ -82,6 +84,7 @@ def _describe_task(task: Any, worker: Any) -> Frame:
         # Node.js can then name a value that is no JSON, such as a function.
         "celeriac": json.loads(json.dumps(option, default=repr), parse_constant=str),
         "defaults": dict(_list_defaults(task)) if option else {},
+        "is_async": is_async(task),
         "serializer": task.serializer,
         "options": {
             "acksLate": bool(task.acks_late),

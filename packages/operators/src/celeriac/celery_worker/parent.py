@@ -23,6 +23,7 @@ from celery.worker.control import Panel
 from ..runtime.frames import MAX_RESULT_BYTES, Connection
 from . import Frame, Problems, Refusal, connect
 from .application import load_worker
+from .async_child import serve_coroutines
 from .beat import Beat
 from .bootsteps import Bootsteps
 from .child import serve_calls
@@ -146,7 +147,7 @@ class Parent:
         if self._setup["options"].get("purge"):
             self._worker.purge_messages()
         _confirm_publishing(self._worker.app)
-        await_coroutines(self._worker.app, is_green=self._worker.pool.is_green)
+        await_coroutines(self._worker.app, name_pool(self._worker.pool_cls))
         self._steps.start(self._worker)
 
     def _announce_ready(self, _frame: Frame) -> list[str]:
@@ -173,7 +174,8 @@ class Parent:
             self._link.close()
             for descriptor in self._wakeup:
                 os.close(descriptor)
-            serve_calls(self._worker, lambda: connect(self._setup, role="control", child_id=frame["child_id"]))
+            serve = serve_coroutines if frame.get("isAsync") else serve_calls
+            serve(self._worker, lambda: connect(self._setup, role="control", child_id=frame["child_id"]))
 
         # billiard runs the hooks by which kombu and Celery drop inherited connections.
         # It is no daemon, so that a task can start a process pool.

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest'
+import { compareWithDef, getAll } from './awaits-rig.ts'
+
+test("coroutines run at once on two children, end as they do with def on Celery's worker, and survive a kill", async () => {
+  const { rig, report } = await compareWithDef('rabbitmq', 110)
+  const own = "['visit-7', 'visit-7', 'visit', 'visit-7']"
+  expect(report['visit-7']?.[1]).toBe(`[${own}, ${own}, ${own}]`)
+  expect(report['visit-7']?.[2]).toContain('log visit-7 visit-7 leaves')
+  expect(report['visit-70-sent']?.[1]).toBe("['visit-70', 'visit-70']")
+  expect(new Set(rig.listAt('open').map(({ pid }) => pid)).size).toBe(2)
+
+  const calls = await rig.sendMany('wait_late', 'killed', 20)
+  for (const pid of new Set((await rig.waitAt('killed', 20)).map((call) => call.pid)))
+    process.kill(pid, 'SIGKILL')
+  await rig.waitAt('killed', 40)
+  rig.open('killed')
+  expect(await getAll(calls)).toEqual(calls.map(() => expect.any(Number)))
+}, 300_000)
