@@ -94,13 +94,14 @@ app.add_periodic_task(crontab(0, 9, "mon", "1-7"), echo.s("hunter22"))
 
 fault = os.environ.get("GAINS_FAULT")
 if fault == "options":
-    echo.celeriac = {"unique": {"for": 1}, "debounce": {"wait": 1}}
-    keep.celeriac = {"concurrency": {"max": 1, "ordered": True}}
+    echo.celeriac = {"unique": {}}
+    keep.celeriac = {"concurrency": {"max": lambda: 1}}
     rare.celeriac = {"rate": {"limit": "often"}}
 if fault == "keys":
     echo.celeriac = {"concurrency": {"key": "tenant", "max": 1}}
-    keep.celeriac = {"rate": {"key": lambda value: value, "limit": 1}}
+    keep.celeriac = {"rate": {"key": lambda pk: pk, "limit": 1}}
     doomed.celeriac = {"concurrency": {"max": 2, "name": "tenant"}}
-    rare.serializer = "pickle"
+    rare.celeriac = {"debounce": {"wait": 2, "max_wait": 1}}
+    tick.celeriac = {"concurrency": {"max": 1, "ordered": True}}
 if fault == "store":
     app.conf.result_backend = "rpc://"

@@ -5,19 +5,16 @@ import { useGains } from './gains-rig.ts'
 import { patiently } from './probe-rig.ts'
 
 test.each([
-  [
-    'options',
-    [],
-    ['echo.celeriac.unique: it is not', 'debounce: it is not', 'ordered: it is not', 'rate.0.limit'],
-  ],
+  ['options', [], ['echo.celeriac.unique.for', 'keep.celeriac.concurrency.0.max', 'rate.0.limit']],
   [
     'keys',
     [],
     [
       'the key tenant is not a parameter of the task echo',
-      'is not a parameter of the task keep',
+      'the key pk is not a parameter of the task keep',
       'shares this limit and declares',
-      'the task rare has the serializer pickle',
+      'rare.celeriac.debounce.max_wait: it must be at least',
+      'only Redis as the broker keeps the order',
     ],
   ],
   ['store', ['-B'], ['the limits of hold, rare need', 'celeriac_limit_store']],

@@ -24,6 +24,9 @@ export class CeleryParent {
   /** Resolves with how the process has ended. */
   readonly ended: Promise<string>
   readonly manifest: Promise<Manifest>
+  readonly command: CeleryCommand
+  /** Gets the connection of each process whose calls log or report their progress. The socket is paused. */
+  onOutputConnection = (socket: Socket): void => void socket.resume()
   readonly #server: RunnerSocket
   readonly #process: ChildProcess
   readonly #children = new Map<string, ForkListener>()
@@ -38,6 +41,7 @@ export class CeleryParent {
       logger,
       onHandshake: ({ hello, socket }) => {
         if (hello.role === 'parent') return parent.#listen(socket, logger)
+        if (hello.role === 'stdout') return parent.onOutputConnection(socket)
         const child = parent.#children.get(hello.child_id)
         return child === undefined ? void socket.destroy() : child.onConnected(socket)
       },
@@ -51,6 +55,7 @@ export class CeleryParent {
       socket: server.path,
       token: server.token,
     })
+    this.command = command
     this.#server = server
     this.#process = child
     this.ended = ended

@@ -66,7 +66,7 @@ export async function describeCeleryTasks(
   if (problems.length > 0) throw refusal(problems)
   const tasks = new Map(manifest.tasks.map((task) => [task.name, registerTask(task)]))
   const names = [...tasks.keys()].toSorted()
-  const settler = new CelerySettler(parent, manifest.accept, logger)
+  const settler = new CelerySettler(parent, manifest, logger)
   const asyncPool = new AsyncPool(parent, settler, manifest, logger)
   const pool = joinPools(createPool(parent, settler, manifest, logger), asyncPool, manifest)
   // Nothing can start any more, so the calls that wait for a child go back to their queue.

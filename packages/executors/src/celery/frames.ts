@@ -10,10 +10,12 @@
 import type { Socket } from 'node:net'
 import { headersSentAgain, undelayedRoutingKey } from '@celeriac/broker'
 import { crashesHeader, rescuesHeader, returnsHeader } from '@celeriac/celery'
+import { callLogSchema } from '@celeriac/contracts/task-messages'
 import type { Delivery, JsonObject } from '@celeriac/core'
 import { encodeFrame, FrameDecoder } from '@celeriac/python-pool'
-import { noteHeader, returnsOf, settledOutcomes } from '@celeriac/queue/worker'
+import { returnsOf, settledOutcomes } from '@celeriac/queue/worker'
 import { z } from 'zod'
+import { keyedEndSchema } from './keyed-end.ts'
 
 const shownFields = ['args', 'kwargs', 'result', 'exception_type', 'exception_message', 'traceback'] as const
 
@@ -24,6 +26,8 @@ export const endSchema = z.object({
   reason: z.string().nullable(),
   events: z.array(z.tuple([z.string(), z.record(z.string(), z.json())])),
   shown: z.partialRecord(z.enum(shownFields), z.string().nullable()),
+  log: callLogSchema.optional(),
+  keyed: keyedEndSchema.optional(),
 })
 
 export const childFrameSchema = z.object({ type: z.literal('end'), end: endSchema, rss: z.number() })
@@ -66,8 +70,8 @@ export function writeFrame(socket: Socket, frame: object, delivery?: Delivery): 
   socket.write(Buffer.concat([head, delivery.body]))
 }
 
-/** `self.retry` would copy these counts, and the limiter's note, to the next attempt. */
-const countingHeaders = [returnsHeader, crashesHeader, rescuesHeader, noteHeader]
+/** `self.retry` would copy these counts to the next attempt. */
+const countingHeaders = [returnsHeader, crashesHeader, rescuesHeader]
 
 /** Gives the arguments of kombu's `Message`. */
 function describeMessage(delivery: Delivery): object {

@@ -22,17 +22,23 @@ const queueSchema = z.object({
 
 const listOf = <Item extends z.ZodType>(item: Item) =>
   z.preprocess((given) => [given ?? []].flat(), z.array(item))
-const unsupported = z.never('it is not supported for Python tasks').optional()
-const sharedLimit = { key: listOf(z.string()), name: z.string().min(1).optional() }
+/** The names of parameters, or a function with the parameters that it needs. */
+const key = z.union([z.object({ function: z.array(z.string()) }), listOf(z.string())]).default([])
+const yearS = 366 * 86_400
+const period = z.number().positive().max(yearS)
+const sharedLimit = { key, name: z.string().min(1).optional() }
 const rate = z.union([z.string(), z.number()]).refine(isRate, 'write a rate above zero as 10/s, 100/m or 5/h')
 
-/** Celery's own code stores results and sends retries, so no call can answer for another or keep its place. */
 const optionSchema = z.strictObject({
   tags: z.array(z.string()).optional(),
-  concurrency: listOf(z.strictObject({ ...sharedLimit, max: z.int32().positive(), ordered: unsupported })),
+  concurrency: listOf(
+    z.strictObject({ ...sharedLimit, max: z.int32().positive(), ordered: z.boolean().optional() }),
+  ),
   rate: listOf(z.strictObject({ ...sharedLimit, limit: rate })),
-  unique: unsupported,
-  debounce: unsupported,
+  unique: z.strictObject({ key, for: z.number().min(0).max(yearS) }).nullish(),
+  debounce: z
+    .strictObject({ key, wait: period, max_wait: period.optional(), coalesce: z.boolean().optional() })
+    .nullish(),
 })
 
 const taskSchema = z.object({
@@ -47,7 +53,6 @@ const taskSchema = z.object({
   /** With that option, every named parameter and its default. */
   defaults: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).nullable()),
   is_async: z.boolean(),
-  serializer: z.string(),
   options: z.object({
     acksLate: z.boolean(),
     rejectOnWorkerLost: z.boolean(),
@@ -124,6 +129,7 @@ const manifestSchema = z.object({
 })
 
 export type Manifest = z.output<typeof manifestSchema>
+export type ManifestKey = z.output<typeof key>
 export type ManifestQueue = z.output<typeof queueSchema>
 export type ManifestTask = z.output<typeof taskSchema>
 

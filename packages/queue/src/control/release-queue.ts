@@ -60,12 +60,17 @@ export async function releaseLimited(
       await wait()
       continue
     }
+    // Debounced calls, and those that hold a key for their retry, wait for a time and not for a limit.
+    if (claims.length === 0 && reviewInMs !== null) await store.wakeCalls([''])
     // The store notices a change of the rules only after a while.
     if (claims.length === 0 && ++pauses <= 4) await sleep(lineTiming.rulesMs, systemClock)
     else if (claims.length === 0) throw stuck(`${waiting} calls remain in the limit store`)
+    if (claims.length > 0) pauses = 0
     if (claims.some(({ id }) => released.has(id))) throw stuck('a worker has stored a released call again')
     const tokens = claims.flatMap(({ note }) => (JSON.parse(note) as CallNote).token ?? [])
-    const messages = claims.map((claim) => {
+    // Such a holder has run already, and its retry or replacement is at the broker.
+    const calls = claims.filter(({ note }) => (JSON.parse(note) as CallNote).awayUntil === undefined)
+    const messages = calls.map((claim) => {
       released.add(claim.id)
       const note = encodeTravellingNote(JSON.parse(claim.note) as CallNote, claim)
       return copyOf({ ...decodeMessage(claim.message ?? ''), queue } as Delivery, { [noteHeader]: note })

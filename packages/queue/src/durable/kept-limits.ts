@@ -23,7 +23,7 @@ export function resolveKept(
   const isDurable = task.options.durable === true
   try {
     const isAccepted = isDurable && hasRunBefore(call, returns > 0)
-    const fresh = limits.resolve(isAccepted ? { ...call, isAccepted } : call, note.key)
+    const fresh = limits.resolve(isAccepted ? { ...call, isAccepted } : call, note.key, note.found)
     const declared = task.fingerprint?.('limits') ?? ''
     if (kept?.declared === declared && kept.limits.keys.join() !== fresh.keys.join())
       return { ...kept.limits, merge: fresh.merge }

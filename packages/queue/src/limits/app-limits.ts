@@ -9,6 +9,7 @@ import { checkDurable } from '../durable/check-durable.ts'
 import { describeDurableCall } from '../durable/describe-call.ts'
 import { journalPrefixOf } from '../durable/journal-records.ts'
 import { AppJournal } from '../journal/app-journal.ts'
+import type { FoundKeys } from './call-note.ts'
 import { findConflict } from './declared-limits.ts'
 import { isPostgresUrl, type LimitStoreOptions } from './limit-options.ts'
 import { MemoryLimitStore } from './memory-limit-store.ts'
@@ -94,15 +95,23 @@ export class AppLimits {
     return this.#tasks.has(task)
   }
 
+  isDebounced(task: string): boolean {
+    return Boolean(this.#tasks.get(task)?.declared.debounce)
+  }
+
   findUniqueMs(task: string): number {
     return (this.#tasks.get(task)?.declared.unique?.for ?? 0) * 1_000
   }
 
   /** @throws what the task's schema or one of its key functions throws */
-  resolve(call: TaskCall & { readonly isAccepted?: boolean }, heldKey?: string): CallLimits {
+  resolve(
+    call: TaskCall & { readonly isAccepted?: boolean },
+    heldKey?: string,
+    found?: FoundKeys,
+  ): CallLimits {
     const task = this.#tasks.get(call.task)
     if (task === undefined) throw new TypeError('only a limited task has limits')
-    return resolveLimits(task, call, this.#options().prefix ?? '', heldKey)
+    return resolveLimits(task, call, this.#options().prefix ?? '', heldKey, found)
   }
 
   get hasStore(): boolean {

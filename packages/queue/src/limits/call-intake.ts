@@ -198,7 +198,7 @@ export class CallIntake {
     const isSuspect = task.returns >= suspiciousReturns && notedReturns(delivery, rescuesHeader) === 0
     const entry = note.entry ?? { id, generation: 0 }
     const report = await delays.send(delivery, delayMs, {
-      [noteHeader]: JSON.stringify({ ...note, entry, waits: note.waits + 1 }),
+      [noteHeader]: JSON.stringify({ ...note, found: undefined, entry, waits: note.waits + 1 }),
       ...(returns > 0 && { [returnsHeader]: returns }),
       ...(isSuspect && { [rescuesHeader]: 1 }),
     })

@@ -34,6 +34,9 @@ const noteSchema = z.object({
   burst: z.object({ id: z.string().regex(/^[\w-]{1,64}$/), dueAt: z.number() }).optional(),
 })
 
+/** The keys that another process has found, by their paths in the task's options. */
+export type FoundKeys = Readonly<Record<string, string | readonly string[]>>
+
 /** The note holds the state of a limited call. It is stored with the call, and travels with its retries. */
 export type CallNote = z.output<typeof noteSchema> & {
   /** Only in the store: the call holds its key for a retry, which should have come by this time of the worker's clock. */
@@ -44,6 +47,8 @@ export type CallNote = z.output<typeof noteSchema> & {
     readonly hasResult: boolean
     readonly queues?: readonly string[]
   }
+  /** Only in the store, because they may be secret. */
+  readonly found?: FoundKeys | undefined
   /** Only in the store: its name in the `AckLog`. */
   readonly token?: string | undefined
   /** Only in the store: it has kept its place while it waits for a newer worker, since this time. */

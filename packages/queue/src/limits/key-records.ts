@@ -1,6 +1,7 @@
 import { decodeJson, encodeJson, type TaskFailure, type TaskValue } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import type { HandlerOutcome } from '../worker/plain/handler-outcome.ts'
+import type { KeyedEnd } from '../worker/plain/settling/settler.ts'
 import { emptyState, keptMs, type KeyState, type Outcome } from './key-state.ts'
 import type { StoreLink } from './store-link.ts'
 import type { MergeLimit } from './task-limits.ts'
@@ -80,6 +81,9 @@ export const encodeOutcome = (isSuccess: boolean, value: TaskValue | TaskFailure
   isSuccess,
   text: encodeJson(value, { nonFinite: 'write' }),
 })
+
+export const toOutcome = (end: KeyedEnd | undefined): Outcome | null =>
+  end?.outcome ? encodeOutcome(end.outcome.kind === 'returned', end.outcome.value) : null
 
 const resultNotKept: TaskFailure = {
   exception: {

@@ -4,28 +4,28 @@ import { retryOfHeader } from '@celeriac/contracts/task-messages'
 import { isAppError, type LineClaim, type Instant, type JsonObject } from '@celeriac/core'
 import { backoffMs, type Logger } from '@celeriac/runtime'
 import { retryBackoff, type Patience } from '../worker/delivery/patience.ts'
-import type { TaskApp } from '../worker/plain/app/task-app.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
+import { reportInPython } from '../worker/plain/settling/settle-in-python.ts'
 import { finalFailure } from '../worker/plain/settling/settlement.ts'
 import { GuardedJob } from '../worker/pool/guarded-job.ts'
 import type { Job, JobEnd, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { noteHeader } from './call-note.ts'
 import { keepReplaced, keepSuccess, startKeeping } from './kept-successes.ts'
 import type { KeyHold } from './key-hold.ts'
-import { encodeOutcome, type KeyRecords } from './key-records.ts'
+import { encodeOutcome, toOutcome, type KeyRecords } from './key-records.ts'
 import { endRun, expectRetry, type KeyState, type Outcome, type Run } from './key-state.ts'
 import { Lease, type LeaseDeps, type LeaseListener } from './lease.ts'
 import type { LimitedCall } from './limited-call.ts'
 import type { LineFeed } from './line-feed.ts'
 import type { TaskLimitMetrics } from './metrics.ts'
 import type { QueueMarkers } from './queue-markers.ts'
-import { beginHold, type HoldDeps } from './replacement-hold.ts'
+import { beginHold, holdForResult, type HoldDeps } from './replacement-hold.ts'
 import { isRateKey, parseLine } from './stores/line-text.ts'
 import type { LeaseLimit, MergeLimit } from './task-limits.ts'
 
 export interface RunDeps extends LeaseDeps {
-  readonly app: HoldDeps['app'] & Pick<TaskApp, 'settler'>
+  readonly app: HoldDeps['app']
   readonly logger: Logger
   readonly patience: Patience
   readonly metrics: TaskLimitMetrics
@@ -130,8 +130,12 @@ export class LimitedRun implements LeaseListener {
   }
 
   /** The outcome is recorded before anyone hears of it, so a caller who sees a failure finds the key free. */
-  async #finish(end: JobEnd, { returned }: RunningJob, limitS: number | null): Promise<JobEnd> {
-    const { task, limits } = this.#call
+  async #finish(given: JobEnd, { returned, pid }: RunningJob, limitS: number | null): Promise<JobEnd> {
+    const { task, limits, group } = this.#call
+    const { settler } = this.#deps.app
+    // Celery decides whether a call that was killed or lost has failed, or comes again.
+    const end = settler && group !== '' ? await reportInPython(given, task, { pid, limitS }, settler) : given
+    const keyed = end.kind === 'settled' ? end.keyed : undefined
     // An inline handler can outlive its kill, and counts against the limit until it returns.
     const releaseLater = (isMeant: (limit: LeaseLimit) => boolean): void => {
       if (end.kind === 'killed' && returned !== undefined) void returned.then(() => this.#release(isMeant))
@@ -140,14 +144,14 @@ export class LimitedRun implements LeaseListener {
     if ('hold' in end) await this.#hold(end.hold)
     releaseLater(({ kind }) => kind === 'concurrency')
     const ended = limits.merge && (task.isRefused ? null : outcomeOf(end, task, limitS))
-    // A task that has rejected itself comes back as a copy, like a retry.
-    const isRejected = end.kind === 'rejected' && finalFailure(end, task, limitS) === null
-    const delayMs = end.kind === 'retry' ? retryDelayMs(end, this.#deps.clock.now()) : isRejected ? 0 : null
+    const delayMs = findReturnDelayMs(end, task, this.#deps.clock.now())
     if (limits.merge !== null && this.position !== null) {
       this.#deps.free(task)
-      await this.#record(limits.merge, this.position, ended, delayMs)
+      await this.#record(limits.merge, this.position, ended, delayMs, keyed?.endedAt)
+      if (keyed?.holdsKey === true) holdForResult(this.#call, this.position, this.#deps.clock)
       if (end.kind === 'replaced') await beginHold(this.#call, this.position, end.signature, this.#deps)
-      if (end.kind === 'replaced') await keepReplaced(this.#deps.records, limits.merge, this.position)
+      if (end.kind === 'replaced' || (end.kind === 'settled' && end.outcome === 'replaced'))
+        await keepReplaced(this.#deps.records, limits.merge, this.position)
       releaseLater(() => true)
     }
     const call = this.#call
@@ -186,15 +190,27 @@ export class LimitedRun implements LeaseListener {
     }
   }
 
-  /** Waits for the store however long it is unreachable, because the call's duplicates would run otherwise. */
-  async #record(limit: MergeLimit, run: Run, ended: Outcome | null, retryMs: number | null): Promise<void> {
-    const { records, markers, patience, logger } = this.#deps
+  /**
+   * Waits for the store however long it is unreachable, because the call's duplicates would run otherwise. Python has stored
+   * the result by now, so its run counts as ended at `endedAt`. A call that was made in response is then not answered by it.
+   */
+  async #record(
+    limit: MergeLimit,
+    run: Run,
+    ended: Outcome | null,
+    retryMs: number | null,
+    endedAt?: Instant,
+  ): Promise<void> {
+    const { records, markers, patience, logger, clock } = this.#deps
     const { task } = this.#call
     if (ended === null && (retryMs === null || limit.kind === 'unique')) return
     const outcome = ended && { ...run, ...ended, isPrivate: this.#deps.hasSecrets(task) }
     const backlogMs = limit.kind === 'unique' ? await markers.estimateBacklogMs(task.queue) : 0
+    const findLagMs = (): number => (endedAt === undefined ? 0 : Math.max(0, clock.now() + 1 - endedAt))
     const change = (state: KeyState, now: number): KeyState =>
-      outcome === null ? expectRetry(state, retryMs ?? 0, now) : endRun(limit, state, outcome, backlogMs, now)
+      outcome === null
+        ? expectRetry(state, retryMs ?? 0, now)
+        : endRun(limit, state, outcome, backlogMs, now - findLagMs())
     for (let tries = 0; !patience.isAbandoned; tries++) {
       try {
         if (limit.kind === 'debounce' && outcome !== null)
@@ -224,6 +240,7 @@ export class LimitedRun implements LeaseListener {
 
 function outcomeOf(end: JobEnd, task: PlainTask, limitS: number | null): Outcome | null {
   try {
+    if (end.kind === 'settled') return toOutcome(end.keyed)
     if (end.kind === 'returned') return encodeOutcome(true, end.value)
     const failure = finalFailure(end, task, limitS)
     return failure === null ? null : encodeOutcome(false, failure)
@@ -232,6 +249,15 @@ function outcomeOf(end: JobEnd, task: PlainTask, limitS: number | null): Outcome
     const isSuccess = end.kind === 'returned' && task.succeedsSilently
     return encodeOutcome(isSuccess, isSuccess ? null : failureOf(error))
   }
+}
+
+/** Gives null unless the call comes back as a copy, which a retry and a task that has rejected itself do. */
+function findReturnDelayMs(end: JobEnd, task: PlainTask, now: Instant): number | null {
+  if (end.kind === 'retry') return retryDelayMs(end, now)
+  if (end.kind === 'rejected') return finalFailure(end, task, null) === null ? 0 : null
+  if (end.kind !== 'settled') return null
+  if (end.keyed?.retryAt != null) return Math.max(0, end.keyed.retryAt - now)
+  return end.acknowledgement === 'requeue' ? 0 : null
 }
 
 function retryDelayMs({ options: { countdown, eta } }: Pick<Retry, 'options'>, now: number): number {

@@ -9,8 +9,9 @@ import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { AckLog } from './ack-log.ts'
 import type { AppLimits } from './app-limits.ts'
 import { CallIntake } from './call-intake.ts'
-import { readNote } from './call-note.ts'
+import { readNote, type CallNote } from './call-note.ts'
 import { findCrowdedLines } from './crowded-lines.ts'
+import type { KeySearchEnd } from './key-finder.ts'
 import { KeyRecords } from './key-records.ts'
 import type { Outcome } from './key-state.ts'
 import { LeaseThread } from './lease-thread.ts'
@@ -112,7 +113,9 @@ export class Limiter {
 
   /** For `ConsumeOptions.whenFiled`. It is absent unless a task keeps its order. */
   orderIntake(queue: string): (() => Promise<void> | undefined) | undefined {
-    return this.#limits.hasOrdered ? () => this.#feeds.get(queue)?.whenFiled() : undefined
+    if (!this.#limits.hasOrdered) return undefined
+    const whenFiled = (): Promise<void> | undefined => this.#feeds.get(queue)?.whenFiled()
+    return () => this.#host.app.settler?.keys.whenOrdered(queue)?.then(whenFiled) ?? whenFiled()
   }
 
   /** Lends a slot to a feed that wants one, and returns its queue. */
@@ -160,22 +163,40 @@ export class Limiter {
       task.acknowledge('ack')
       return true
     }
+    const note: CallNote =
+      stored?.note ?? Object.assign(readNote(task.call), this.#acks && { token: this.#acks.newToken() })
+    const isHeld = this.#host.app.settler?.keys.tryHold(
+      task,
+      { found: note.found, heldKey: note.key, isStored: stored !== undefined },
+      (end) => this.#admitWithKeys(task, note, end),
+    )
+    if (isHeld !== true) this.#admit(task, note)
+    return true
+  }
+
+  #admitWithKeys(task: PlainTask, note: CallNote, end: KeySearchEnd): void {
+    if ('failure' in end) return this.#host.answer(task, { kind: 'failed', failure: end.failure })
+    // A debounced call without a time must not pass for newer than those that have overtaken it.
+    const seenAt = note.seenAt ?? (this.#limits.isDebounced(task.name) ? end.seenAt : undefined)
+    this.#admit(task, Object.assign(note, { found: end.found, seenAt }))
+  }
+
+  #admit(task: PlainTask, note: CallNote): void {
+    const stored = StoredCall.of(task.deliveries[0])
     let call: LimitedCall
     try {
-      const note =
-        stored?.note ?? Object.assign(readNote(task.call), this.#acks && { token: this.#acks.newToken() })
       const limits = withoutHeldKey(resolveKept(this.#limits, task, note), task)
       call = new LimitedCall(task, limits, note, stored, this.#host.broker.isLowPriorityFirst === true)
       if (
         stored !== undefined &&
         stored.claim.returns > 0 &&
+        note.awayUntil === undefined &&
         task.task.options.acksLate === false &&
         call.group !== ''
       )
         throw new WorkerLostError(['its worker was lost'])
     } catch (error) {
-      this.#host.answer(task, { kind: 'failed', failure: failureOf(error) })
-      return true
+      return this.#host.answer(task, { kind: 'failed', failure: failureOf(error) })
     }
     const turn = this.#turn
     // A deploy may have changed the limits since the call was stored.
@@ -186,7 +207,6 @@ export class Limiter {
       turn.claim.group === call.group
     if (hasTurn) this.#begin(call, turn)
     else this.#intake.place(call)
-    return true
   }
 
   /** Has these stored calls reviewed at once, so that revoked ones do not wait for their turn or hold their key. */
@@ -224,7 +244,11 @@ export class Limiter {
     this.#cancelLeftoverCheck?.()
     for (const lease of this.#deps.leases.values()) lease.stopRenewing()
     for (const feed of this.#feeds.values()) feed.close()
-    await Promise.all([this.#deps.thread?.stop(), this.#deps.link.close()])
+    await Promise.all([
+      this.#deps.thread?.stop(),
+      this.#deps.link.close(),
+      this.#host.app.settler?.keys.stop(),
+    ])
   }
 
   async #serve(queue: string): Promise<void> {

@@ -17,7 +17,8 @@ import { readReplacedCalls, type ReplacedCall } from '../canvas/replaced-calls.t
 import { isSharedBackend } from '../result/revocation-records.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { TaskApp } from '../worker/plain/app/task-app.ts'
-import { encodeOutcome, type KeyRecords } from './key-records.ts'
+import type { CallNote } from './call-note.ts'
+import { encodeOutcome, toOutcome, type KeyRecords } from './key-records.ts'
 import { endRun, type Outcome, type Run } from './key-state.ts'
 import type { LimitedCall } from './limited-call.ts'
 import { longestHoldMs, wasPurged } from './purge-marks.ts'
@@ -28,7 +29,7 @@ import { entryPrefixOf } from './stored-call.ts'
 import type { CallLimits } from './task-limits.ts'
 
 export interface HoldDeps {
-  readonly app: Pick<TaskApp, 'backend' | 'tasks'>
+  readonly app: Pick<TaskApp, 'backend' | 'tasks' | 'settler'>
   readonly clock: Clock
   readonly logger: Logger
   readonly link: StoreLink
@@ -45,14 +46,19 @@ interface HoldEnd {
 
 const checkMs = { shortest: 1_000, longest: 30_000 }
 
+/** A Python call passes the keys that are held for its replacement on to every call that it sends. */
+const heldKeysHeader = 'celeriac_held_keys'
+
 const toRecordKey = (key: string, arrivedAt: number): string => `replaced:${key}:${arrivedAt}`
 
 /** A task of a replacement must not wait for the key that is held for it. The key's lease still keeps runs apart. */
 export function withoutHeldKey(limits: CallLimits, { call }: PlainTask): CallLimits {
   const { merge } = limits
+  const inherited = call.headers[heldKeysHeader]
   const isHeld =
     merge?.kind === 'unique' &&
-    (readReplacedCalls(call).some(({ holds }) => merge.key in holds) ||
+    ((typeof inherited === 'string' && inherited.includes(merge.key)) ||
+      readReplacedCalls(call).some(({ holds }) => merge.key in holds) ||
       readResumedHolds(call).some(({ key }) => key === merge.key))
   if (!isHeld) return limits
   return { ...limits, merge: null, leases: limits.leases.map((lease) => ({ ...lease, kind: 'concurrency' })) }
@@ -90,12 +96,20 @@ export async function beginHold(
         fields,
         'a unique key is freed before its replacement ends; store the results in Redis or PostgreSQL',
       )
-    const replaced = { startedAt, hasResult, queues: [...new Set(listQueues(node))] }
-    call.note = { ...call.note, awayUntil: clock.now(), probe: undefined, replaced }
-    stored.ending = { outcome: 'returned', place: call.findPlace(0) }
+    hold(call, { startedAt, hasResult, queues: [...new Set(listQueues(node))] }, clock)
   } catch (err) {
     logger.debug({ ...fields, err }, 'an invalid replacement holds no key')
   }
+}
+
+/** Keeps a Python call in the store until its result backend shows the end of the replacement. */
+export function holdForResult(call: LimitedCall, { startedAt }: Run, clock: Clock): void {
+  hold(call, { startedAt, hasResult: true, queues: [call.task.queue] }, clock)
+}
+
+function hold(call: LimitedCall, replaced: NonNullable<CallNote['replaced']>, clock: Clock): void {
+  call.note = { ...call.note, awayUntil: clock.now(), probe: undefined, replaced }
+  if (call.stored !== undefined) call.stored.ending = { outcome: 'returned', place: call.findPlace(0) }
 }
 
 /** Resolves with the time until the next review, or with null once the key is free. @throws what the stores throw */
@@ -112,8 +126,8 @@ export async function reviewHold(call: LimitedCall, deps: HoldDeps): Promise<num
   const { value, now } = await deps.link.call((store) =>
     store.readRecord(toRecordKey(key, position.arrivedAt)),
   )
-  const meta = value === null && replaced.hasResult ? await findResult(task.id, deps.app) : null
-  const end = value === null ? meta && toHoldEnd(meta, now, deps.clock) : (JSON.parse(value) as HoldEnd)
+  const ended = value === null && replaced.hasResult ? await findStoredEnd(task, now, deps) : null
+  const end = value === null ? ended : (JSON.parse(value) as HoldEnd)
   if (end === null) {
     if (await deps.link.call((store) => wasPurged(store, replaced.queues ?? [], replaced.startedAt)))
       return null
@@ -153,6 +167,14 @@ export async function endHolds(
 async function findResult(id: string, { backend }: HoldDeps['app']): Promise<TaskMeta | null> {
   const meta = (await backend.find([id])).get(id)
   return meta !== undefined && readyStates.has(meta.status) ? meta : null
+}
+
+async function findStoredEnd({ name, id }: PlainTask, now: number, deps: HoldDeps): Promise<HoldEnd | null> {
+  const { app, clock } = deps
+  if (app.settler === undefined)
+    return findResult(id, app).then((meta) => meta && toHoldEnd(meta, now, clock))
+  const end = await app.settler.findReplacementEnd(name, id)
+  return end && { at: now - Math.max(0, clock.now() - end.endedAt), outcome: toOutcome(end) }
 }
 
 function toHoldEnd(meta: TaskMeta, now: number, clock: Clock): HoldEnd {

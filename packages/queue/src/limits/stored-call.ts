@@ -50,7 +50,13 @@ export function decodeMessage(text: string): Message {
 export function encodeTravellingNote(note: CallNote, { id, generation }: LineClaim): string {
   const entry = { id, generation: generation + 1 }
   return JSON.stringify(
-    Object.assign({}, note, { entry, awayUntil: undefined, probe: undefined, token: undefined }),
+    Object.assign({}, note, {
+      entry,
+      awayUntil: undefined,
+      probe: undefined,
+      token: undefined,
+      found: undefined,
+    }),
   )
 }
 

@@ -1,5 +1,6 @@
 import { encodeJson, type TaskCall, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { RecentMap } from '@celeriac/runtime'
+import type { FoundKeys } from './call-note.ts'
 import {
   describeType,
   digest,
@@ -23,7 +24,7 @@ export interface LimitedDeclaration {
   /** Binds the arguments to their parameters. */
   check(args: readonly TaskValue[], kwargs: TaskObject): unknown
   /** Parses the arguments as for the handler. */
-  read(args: readonly TaskValue[], kwargs: TaskObject, isAccepted?: boolean): unknown
+  read(args: readonly TaskValue[], kwargs: TaskObject, isAccepted?: boolean, found?: FoundKeys): unknown
 }
 
 /** A limit that lets one call run on behalf of others. */
@@ -90,9 +91,10 @@ export function resolveLimits(
   { args, kwargs, isAccepted }: Pick<TaskCall, 'args' | 'kwargs'> & { readonly isAccepted?: boolean },
   prefix: string,
   heldKey?: string,
+  found?: FoundKeys,
 ): CallLimits {
   const { unique, debounce } = task.declared
-  const parsed = task.read(args, kwargs, isAccepted) as never
+  const parsed = task.read(args, kwargs, isAccepted, found) as never
   // Parsed arguments may be class instances or hold random defaults, so the default key uses them as they were sent.
   const allArguments = (): unknown => sortKeys(task.check(args, kwargs))
 
@@ -173,7 +175,7 @@ function checkKey(key: unknown, option: string, task: string): unknown {
   return Array.isArray(key) ? key.map((part) => toText(part, true)) : toText(key, false)
 }
 
-function sortKeys(value: unknown): unknown {
+export function sortKeys(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sortKeys)
   if (typeof value !== 'object' || value === null) return value
   if (![Object.prototype, null].includes(Object.getPrototypeOf(value) as object | null)) return value

@@ -1,10 +1,11 @@
 // The worker, and the parts from which another package builds a `WorkerExtension`.
 export { listenPrivately, type StopListening } from '../control/private-queue.ts'
 export type { AppLimits } from '../limits/app-limits.ts'
-export { noteHeader } from '../limits/call-note.ts'
+export type { FoundKeys } from '../limits/call-note.ts'
+export type * from '../limits/key-finder.ts'
 export { isRate } from '../limits/limit-options.ts'
 export { createLimitStore } from '../limits/store-address.ts'
-export type { LimitedDeclaration } from '../limits/task-limits.ts'
+export { sortKeys, type LimitedDeclaration } from '../limits/task-limits.ts'
 export { markMs } from '../schedules/schedule-state.ts'
 export type { ScheduleEntry } from '../schedules/task-schedule.ts'
 export type { Room } from './delivery/paced-consumer.ts'

@@ -137,7 +137,7 @@ def list_warnings(app: Any) -> Iterator[str]:
     for name, task in sorted(app.tasks.items()):
         # Celery accepts any option, so a misplaced limit would go unnoticed.
         for key in (key for key, value in vars(type(task)).items() if isinstance(value, dict) and key != "celeriac"):
-            if key in ("concurrency", "rate") or get_close_matches(key, ["celeriac"], cutoff=0.8):
+            if key in ("concurrency", "rate", "unique", "debounce") or get_close_matches(key, ["celeriac"], cutoff=0.8):
                 yield f"the option {key} of the task {name} has no effect; limits belong in celeriac={{...}}"
 
 

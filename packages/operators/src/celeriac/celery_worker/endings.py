@@ -1,5 +1,6 @@
 """Describes the end of a call to Node.js: its outcome, acknowledgement and events, and masked text for the history."""
 
+from functools import cached_property
 from typing import Any
 
 from billiard.einfo import ExceptionInfo, ExceptionWithTraceback
@@ -11,6 +12,8 @@ from ..history.find_secrets import Call
 from ..history.policies import Policies
 from ..history.records import cut_middle, logger
 from . import Frame
+from .call_output import CallLog
+from .keyed_calls import KeyedCall
 
 
 def unwrap_error(info: Any) -> Any:
@@ -33,6 +36,10 @@ class Ending:
     enabled = True
     acknowledgement: str | None = None
     request: Any = None
+    is_running = True  # Otherwise the parent reports it.
+    is_sensitive = False  # It has got the private outcome of another call.
+    log: CallLog | None = None
+    keyed: KeyedCall | None = None
     error: Any = None  # billiard's ExceptionInfo
     result: str | None = None  # Celery's repr of it
     time_limit: float | None = None  # Only with gevent; Node.js keeps the timers of prefork.
@@ -43,6 +50,18 @@ class Ending:
         self._is_unread = is_unread
         self._reason: str | None = None
         self._events: list[tuple[str, Frame]] = []
+
+    @property
+    def is_recorded(self) -> bool:
+        return self.request is not None and self._policies.find(self.request.type).is_recorded
+
+    @cached_property
+    def display(self) -> CallDisplay:
+        request = self.request
+        headers = {name: value for name, value in request.request_dict.items() if name not in ("args", "kwargs")}
+        payload = request.message.payload
+        call = Call(headers, request.args, request.kwargs, None if isinstance(payload, dict) else payload[2])
+        return CallDisplay(call, self._policies.find(request.type), self._policies)
 
     def refuse(self, reason: str, error: Exception) -> Any:
         """Notes an error that the worker has made, and gives it in the form that a request takes."""
@@ -64,7 +83,7 @@ class Ending:
         except Exception:
             logger.exception("the end of a task cannot be shown in the history")
             shown = {}
-        return {
+        described: Frame = {
             "kind": "settled",
             "outcome": outcome,
             "acknowledgement": self.acknowledgement or "ack",
@@ -72,6 +91,11 @@ class Ending:
             "events": self._events,
             "shown": shown,
         }
+        if self.log is not None:
+            described["log"] = self.log.describe()
+        if self.keyed is not None and self.request is not None:
+            described["keyed"] = self.keyed.describe(self, outcome, error)
+        return described
 
     def _find_outcome(self, error: BaseException | None) -> str:
         if self.acknowledgement == "requeue":
@@ -98,10 +122,9 @@ class Ending:
             return {"exception_type": type(error).__name__, "exception_message": message}
         if error is None and self.result == "None" and not self._is_unread:
             return {"result": "None"}
-        headers = {name: value for name, value in request.request_dict.items() if name not in ("args", "kwargs")}
-        payload = request.message.payload
-        call = Call(headers, request.args, request.kwargs, None if isinstance(payload, dict) else payload[2])
-        display = CallDisplay(call, self._policies.find(request.type), self._policies)
+        display = self.display
+        if self.is_sensitive:
+            display.hide_output()
         shown = display.describe_arguments() if self._is_unread else {}
         if error is None:
             return shown if self.result is None else {**shown, **display.describe_result(self.result)}

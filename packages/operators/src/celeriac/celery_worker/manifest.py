@@ -81,11 +81,9 @@ def _describe_task(task: Any, worker: Any) -> Frame:
         "name": task.name,
         "parameters": policy.parameter_names,
         **_describe_arguments(task),
-        # Node.js can then name a value that is no JSON, such as a function.
-        "celeriac": json.loads(json.dumps(option, default=repr), parse_constant=str),
+        "celeriac": json.loads(json.dumps(option, default=_describe_other), parse_constant=str),
         "defaults": dict(_list_defaults(task)) if option else {},
         "is_async": is_async(task),
-        "serializer": task.serializer,
         "options": {
             "acksLate": bool(task.acks_late),
             "rejectOnWorkerLost": bool(task.reject_on_worker_lost),
@@ -97,6 +95,14 @@ def _describe_task(task: Any, worker: Any) -> Frame:
             "history": policy.is_recorded and _describe_history(policy),
         },
     }
+
+
+def _describe_other(value: Any) -> object:
+    """A key may be a function. Node.js names any other value that is no JSON."""
+    if not callable(value):
+        return repr(value)
+    required = (each for each in read_signature(value).parameters.values() if each.default is each.empty)
+    return {"function": [each.name for each in required if each.kind != each.VAR_KEYWORD]}
 
 
 def _describe_arguments(task: Any) -> Frame:
@@ -123,7 +129,7 @@ def _list_defaults(task: Any) -> Iterator[tuple[str, object]]:
 def _list_limited_queues(app: Any) -> list[str]:
     """Lists the routes of limited tasks, and the consumed queues without a route, which callers name themselves."""
     options = {name: getattr(task, "celeriac", None) for name, task in app.tasks.items()}
-    limited = {name for name, each in options.items() if isinstance(each, dict) and {"concurrency", "rate"} & set(each)}
+    limited = {name for name, each in options.items() if isinstance(each, dict) and set(each) - {"tags"}}
     if not limited:
         return []
     routes = {}

@@ -26,12 +26,15 @@ from .application import load_worker
 from .async_child import serve_coroutines
 from .beat import Beat
 from .bootsteps import Bootsteps
+from .call_output import CallOutput
 from .child import serve_calls
 from .coroutines import await_coroutines
 from .delivery import has_ended, import_modules
+from .keyed_calls import watch_keyed_calls
 from .manifest import describe_worker
 from .pools import name_pool
-from .requests import Requests, forget_revocations
+from .requests import Requests, _current, forget_revocations
+from .shared_outcomes import find_replacement_end
 from .unforked import UnforkedCalls
 
 logger = logging.getLogger("celery.worker")
@@ -46,6 +49,7 @@ class Parent:
         self._children: dict[str, Any] = {}
         self._wakeup = os.pipe()
         self._steps = Bootsteps(self._worker)
+        self._output = CallOutput(setup, _current)
         self._is_open = True
         self._is_ready = False
         self._is_stopping = False
@@ -62,6 +66,7 @@ class Parent:
             "control": self._control,
             "import": lambda frame: import_modules(self._worker.app, frame),
             "has_ended": lambda frame: has_ended(self._worker.app, frame),
+            "replacement_end": lambda frame: find_replacement_end(self._worker.app, frame),
             **({"fire": beat.fire} if beat else {}),
         }
 
@@ -148,6 +153,8 @@ class Parent:
             self._worker.purge_messages()
         _confirm_publishing(self._worker.app)
         await_coroutines(self._worker.app, name_pool(self._worker.pool_cls))
+        watch_keyed_calls(self._worker.app, _current)
+        self._output.watch_progress(self._worker.app)
         self._steps.start(self._worker)
 
     def _announce_ready(self, _frame: Frame) -> list[str]:
@@ -158,6 +165,7 @@ class Parent:
         self._steps.start(consumer)
         self._steps.start_heart()
         self._worker.on_consumer_ready(consumer)
+        self._output.watch_logs()
         self._is_ready = True
         return [str(each) for each in state.revoked]
 
@@ -171,6 +179,8 @@ class Parent:
         def run() -> None:
             signal.set_wakeup_fd(-1)
             signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+            # This comes after the application's receivers, which may set up logging.
+            signals.worker_process_init.connect(lambda **_: self._output.watch_logs(), weak=False)
             self._link.close()
             for descriptor in self._wakeup:
                 os.close(descriptor)

@@ -25,7 +25,9 @@ from kombu.utils.json import loads
 
 from . import Frame
 from .endings import Ending, capture_error, unwrap_error
+from .keyed_calls import NOTE_HEADER, KeyedCall
 from .pools import name_pool
+from .shared_outcomes import answer_call
 
 logger = logging.getLogger("celery.worker.strategy")
 
@@ -162,6 +164,8 @@ class Requests:
         fields = _restore_types(frame["message"]) if self._is_on_redis else frame["message"]
         message = Delivered(frame["raw"], **fields, accept=self._accept)  # type: ignore[no-untyped-call]
         message.ending = ending
+        if NOTE_HEADER in message.headers:
+            ending.keyed = KeyedCall(message.headers.pop(NOTE_HEADER))
         token = _current.set(ending)
         try:
             ending.request = self._read(message, ending)
@@ -239,10 +243,13 @@ class Requests:
 
     def _tell(self, ending: Ending, frame: Frame) -> None:
         request, reason, detail = ending.request, frame["reason"], frame.get("detail")
+        ending.is_running = False
         request.acknowledged = frame.get("isAcknowledged", False)
         if frame.get("startedAt"):
             request.time_start, request.worker_pid = frame["startedAt"] / 1_000, frame["pid"]
-        if reason == "soft_time_limit":
+        if reason == "answered":
+            answer_call(ending, frame)
+        elif reason == "soft_time_limit":
             request.on_timeout(True, detail)
         elif reason == "terminated":
             ending.refuse(reason, TaskRevokedError(reason))

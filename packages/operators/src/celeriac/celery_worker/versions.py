@@ -12,6 +12,7 @@ OLDEST, NEWEST_TESTED = (5, 4), (5, 7)
 
 # The private names of Celery that this package uses. A function is listed with the parameters that it is given.
 PRIVATE_NAMES: dict[str, str | None] = {
+    "celery._state:_task_stack": None,
     "celery.app.trace:LOG_RECEIVED": None,
     "celery.app.amqp:AMQP._producer_pool": None,
     "celery.app.base:Celery._pool": None,
@@ -34,6 +35,7 @@ PRIVATE_NAMES: dict[str, str | None] = {
     "celery.worker.consumer:Consumer.on_unknown_task": "self body message exc",
     "celery.worker.control:Panel.data": None,
     "celery.worker.heartbeat:Heart": "timer eventer interval",
+    "celery.worker.request:Request._context": None,
     "celery.worker.request:Request.execute_using_pool": "self pool",
     "celery.worker.request:Request.on_failure": "self exc_info",
     "celery.worker.request:Request.on_timeout": "self soft timeout",

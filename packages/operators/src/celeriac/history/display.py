@@ -5,11 +5,12 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from ..masking import MASK, hide_secrets
 from .find_secrets import LISTS, SHORTEST_VALUE, Call, find_secrets, is_masked_key
 from .policies import Policies, Policy
-from .records import BODY_LIMIT, NAME_LIMIT, VALUE_LIMIT, Record, cut, cut_middle
+from .records import BODY_LIMIT, NAME_LIMIT, TRACEBACK_LIMIT, VALUE_LIMIT, Record, cut, cut_middle
 
 SHOWN_LENGTH = 1_024
 SHOWN_DEPTH = 6
@@ -27,6 +28,9 @@ class CallDisplay:
         self._policy = policy
         self._masker = policies.masker
 
+    def hide_output(self) -> None:
+        self.secrets = replace(self.secrets, hides_output=True)
+
     def describe_arguments(self) -> Record:
         if self.secrets.hides_all:
             return {"args": "(...)", "kwargs": "{...}"}
@@ -41,9 +45,7 @@ class CallDisplay:
         """The pool reports only Celery's repr of a result, which may be cut short."""
         if self.secrets.hides_output:
             return {"result": MASK}
-        key = next(
-            (each for each in KEY_IN_REPR.finditer(text) if is_masked_key(each[1] or each[2], self._policy)), None
-        )
+        key = self._find_masked_key(text)
         if key is not None:
             try:
                 text = self._show(ast.literal_eval(text))
@@ -51,6 +53,24 @@ class CallDisplay:
                 # The end of the value cannot be found, so nothing after its key is shown.
                 text = f"{text[: key.end()]}'{MASK}'..."
         return {"result": cut(self._mask_cut_secrets(self._mask_text(text)), VALUE_LIMIT)}
+
+    def describe_value(self, value: object) -> str:
+        return MASK if self.secrets.hides_output else self._show(value)
+
+    def describe_log(self, text: str) -> str:
+        """The end of a value cannot be found in free text, so nothing after a masked key is shown on its line."""
+        if self.secrets.hides_output:
+            return MASK
+        return "\n".join(map(self._cut_at_masked_key, cut_middle(self._mask_text(text)).split("\n")))[:TRACEBACK_LIMIT]
+
+    def _cut_at_masked_key(self, line: str) -> str:
+        key = self._find_masked_key(line)
+        return line if key is None else line[: key.end()] + MASK
+
+    def _find_masked_key(self, text: str) -> re.Match[str] | None:
+        return next(
+            (each for each in KEY_IN_REPR.finditer(text) if is_masked_key(each[1] or each[2], self._policy)), None
+        )
 
     def describe_failure(self, error: BaseException, traceback: str | None, *, is_own: bool = False) -> Record:
         """With `is_own`, the worker made the error, so it cannot repeat an argument."""

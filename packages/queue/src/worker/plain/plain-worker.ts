@@ -44,6 +44,7 @@ import { RateLimits } from './waiting/rate-limit.ts'
 import type { TaskRegistry } from './app/registered-task.ts'
 import { ResultWriter } from './settling/result-writer.ts'
 import type { RefusalReason, TaskEnd } from './settling/settlement.ts'
+import { isUnread } from './settling/settler.ts'
 import { TaskRun, type TaskRunDeps } from './task-run.ts'
 import { findTimeLimits, type TimeLimits } from './time-limits.ts'
 
@@ -153,7 +154,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       },
       free: (received) => this.free(received),
       giveBack: (received) => this.#giveBackCall(received),
-      hasSecrets: (received) => hasSecrets(received, this.options.history),
+      hasSecrets: (received) => isUnread(received.call) || hasSecrets(received, this.options.history),
       answer: (received, outcome) => this.#endUnrun(received, outcome),
       track: (work) => this.track(work),
     })
@@ -193,6 +194,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   async start(): Promise<void> {
     if (this.options.borrowsServices !== true) await this.options.app.backend.start()
     await this.limiter?.checkStore()
+    this.options.app.settler?.keys.start(() => void this.adjusted())
     await this.durable?.start()
     await this.revocations.start()
     this.options.app.outbox?.start()
@@ -500,7 +502,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       return new TaskRun(received, this.#deps).settle({ kind: 'killed', reason: 'handed_back' })
     }
     this.overdue.noteRunning()
-    this.#lostCalls?.watch(received)
+    // The limit store keeps the leader of a group until it ends, and fails it if its worker is lost.
+    if (!received.limited?.group) this.#lostCalls?.watch(received)
     const limits = findTimeLimits(received, this.timeLimits.get(received.name), this.options)
     const inner = this.durable?.guard(received, pool) ?? pool
     return new TaskRun(received, this.#deps).run(received.limited?.guard(inner, limits.hard) ?? inner, limits)

@@ -1,4 +1,3 @@
-import { toTaskError } from '@celeriac/celery'
 import { maskedValue, type JsonObject } from '@celeriac/core'
 import { isSensitiveCall } from '../../../history/shared-outcomes.ts'
 import type { TaskEvents } from '../../node/task-events.ts'
@@ -23,7 +22,9 @@ export async function settleInPython(
   settler: Settler,
   deps: Deps,
 ): Promise<void> {
-  const end = given.kind === 'settled' ? given : await report(given, task, run, settler)
+  const isSensitive = given.kind !== 'settled' && isSensitiveCall(task, deps.history)
+  const end =
+    given.kind === 'settled' ? given : await reportInPython(given, task, { ...run, isSensitive }, settler)
   const { outcome, acknowledgement } = end
   await deps.history.recordEnd(task, { outcome, acknowledgement, steps: [] }, end, run.durationMs)
   // Celery would requeue a call that rejects itself or kills its child without a pause, for ever.
@@ -42,19 +43,23 @@ export async function settleInPython(
 }
 
 /** Lets Python settle a call that was refused, killed or lost. A call that another worker will get needs nothing. */
-async function report(
+export async function reportInPython(
   end: TaskEnd,
   task: PlainTask,
-  { pid, limitS }: Run,
+  { pid, limitS, isSensitive = false }: Pick<Run, 'pid' | 'limitS'> & { readonly isSensitive?: boolean },
   settler: Settler,
 ): Promise<SettledEnd> {
+  if (end.kind === 'settled') return end
   const { deliveries, startedAt, isAcknowledged } = task
   const facts = { startedAt, pid, isAcknowledged, isUnread: isUnread(task.call) }
   const tell = (reason: string, detail?: string | number | null): Promise<SettledEnd> =>
     settler.report(deliveries[0], { reason, detail, ...facts })
   if (end.kind === 'refused') return tell(end.reason)
-  // The limiter fails a call whose key it cannot read.
-  if (end.kind === 'failed') return tell('malformed', toTaskError(end.failure.exception, null).message)
+  if (end.kind === 'returned' || end.kind === 'failed') {
+    const answer = { kind: end.kind, value: end.kind === 'failed' ? end.failure : end.value }
+    const isMerged = task.mergedWith !== null
+    return settler.report(deliveries[0], { reason: 'answered', answer, isMerged, isSensitive, ...facts })
+  }
   if (end.kind === 'killed' && end.reason === 'time_limit') return tell(end.reason, limitS)
   if (end.kind === 'killed' && end.reason === 'terminated') return tell(startedAt ? end.reason : 'revoked')
   if (isAcknowledged || (end.kind === 'lost' && !task.isWorkerStopping))

@@ -159,7 +159,8 @@ export abstract class QueueSlots<
       const free = slots - held.length
       return free > 0 ? { kind: 'exact', prefetch: free } : null
     }
-    const extra = this.extra?.findPrefetch(queue) ?? 0
+    const awaitingKeys = this.options.app.settler?.keys.countSlow(queue) ?? 0
+    const extra = (this.extra?.findPrefetch(queue) ?? 0) + awaitingKeys
     return { kind: 'steady', prefetch: slots * (this.options.prefetchMultiplier ?? 4) + extra }
   }
 

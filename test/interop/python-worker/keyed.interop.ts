@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest'
+import { checkCallLogs } from './call-logs.ts'
+import { answeredBy, failedWith, useKeyed } from './keyed-rig.ts'
+
+test('plain Celery callers get the outcome of a unique call, and ordered calls wait for their keys', async () => {
+  const { start, play, playDuplicates, open, read } = await useKeyed('redis')
+  await start('one')
+  open('other name')
+  expect(await playDuplicates(['retry', 'fail'])).toEqual({
+    retry: [answeredBy('retry'), 1],
+    fail: [failedWith("Refused('fail', 7)"), 1],
+  })
+  expect(read('other name')).toEqual([1, 2].map((retries) => ['retry', retries]))
+  expect(read('errbacks')).toEqual([['fail2', "Refused('fail', 7)"]])
+  expect(await play('in_order')).toEqual([[0, 1, 1, 2, 3]])
+}, 300_000)
+
+test('a call shows its progress and its log', () => checkCallLogs('prefork'), 300_000)
