@@ -181,7 +181,10 @@ class Requests:
             # Celery would list a call that was interrupted as active for ever.
             if ending.request in state.active_requests:
                 state.task_ready(ending.request)
-        return ending.describe()
+        end = ending.describe()
+        # The request refers to its ending, and the garbage collector would have to free that cycle.
+        ending.request = None
+        return end
 
     def _read(self, message: Delivered, ending: Ending) -> Any:
         """Follows Celery's consumer and its default strategy. Gives None for a message that they refuse."""
