@@ -6,15 +6,18 @@ import contextvars
 import functools
 import logging
 import os
+import threading
 import time
 
-from celery import current_task, signals
+from celery import Task, current_task, signals
 from celery.app.log import TaskFormatter
 from celery.exceptions import Ignore, SoftTimeLimitExceeded
 from celery.utils.log import get_task_logger
-from shop import FOLDER, Noted, app, note, wait_for_mark
+from shop import FOLDER, SETUP, Noted, app, note, wait_for_mark
 
 IS_ASYNC = os.environ.get("AWAITS_STYLE") != "def"
+# Without hooks before it, a coroutine starts ahead of the tracer. Without any, its success needs no thread.
+HOOKS = SETUP.get("hooks", "all")
 logger = get_task_logger(__name__)
 logger.setLevel(logging.INFO)
 logger.propagate = False
@@ -39,6 +42,23 @@ def set_owner(task_id, **_):
 @signals.task_postrun.connect
 def note_owner(task_id, **_):
     note(task_id, "owner", owner.get())
+
+
+NotedAfter = type(
+    "NotedAfter",
+    (Task,),
+    {
+        name: vars(Noted)[name]
+        for name in ("on_success", "on_retry", "on_failure", "after_return")
+    },
+)
+BASE = {"all": Noted, "after": NotedAfter, "none": Task}[HOOKS]
+if HOOKS != "all":
+    signals.task_received.receivers.clear()
+    signals.task_prerun.receivers.clear()
+if HOOKS == "none":
+    signals.task_success.receivers.clear()
+    signals.task_postrun.receivers.clear()
 
 
 async def watch_mark(name):
@@ -70,7 +90,7 @@ def compared(**options):
                 return stop.value
 
         body = function if IS_ASYNC else run_through
-        return app.task(name=function.__name__, base=Noted, bind=True, **options)(body)
+        return app.task(name=function.__name__, base=BASE, bind=True, **options)(body)
 
     return declare
 
@@ -81,6 +101,7 @@ async def look_around(task):
 
 @compared(acks_late=True)
 async def visit(self, name):
+    owner.set(owner.get() or name)
     before = await look_around(self)
     logger.info("%s arrives", name)
     await wait_at("open", name)
@@ -192,6 +213,17 @@ async def crash():
 @app.task(name="raise_base")
 async def raise_base(name):
     raise {"exit": SystemExit, "cancel": asyncio.CancelledError}[name]
+
+
+@app.task(name="silent", bind=True, ignore_result=True, acks_late=True)
+async def silent(self, gate):
+    await wait_at(gate, self.request.id)
+    await asyncio.sleep(0.2)
+
+
+@app.task(name="count_threads")
+async def count_threads():
+    return sum(thread.name == "Call" for thread in threading.enumerate())
 
 
 @app.task(name="query")

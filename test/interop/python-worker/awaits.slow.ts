@@ -5,17 +5,38 @@ import { isRunning, patiently, recordHistory } from './probe-rig.ts'
 
 const pids = (calls: readonly unknown[]) => calls.map(() => expect.any(Number))
 
-test.each(['rabbitmq', 'redis'] as const)(
-  '500 coroutines run at once on %s, and end as they do with def',
-  (broker) => compareWithDef(broker, 500),
+test.each([
+  ['rabbitmq', 'all'],
+  ['redis', 'after'],
+] as const)(
+  '500 coroutines on %s with %s hooks run at once, and end as they do with def',
+  (broker, hooks) => compareWithDef(broker, 500, { hooks }),
   300_000,
 )
 
-test.each(['5.4', '5.6'])(
-  'coroutines end as they do with def on Celery %s',
-  (version) => compareWithDef('rabbitmq', 50, findPython(version)),
+test.each([
+  ['5.4', 'after'],
+  ['5.6', 'all'],
+] as const)(
+  'coroutines on Celery %s with %s hooks end as they do with def',
+  (version, hooks) => compareWithDef('rabbitmq', 50, { ...findPython(version), hooks }),
   600_000,
 )
+
+test('coroutines without hooks or results need no thread, and report their whole runtime', async () => {
+  const { start, call, sendMany, waitAt, open } = await useAwaits('rabbitmq', { hooks: 'none' })
+  const worker = await start(['-l', 'info'])
+  await sendMany('silent', 'end', 50)
+  await waitAt('end', 50)
+  open('end')
+  const listRuntimes = () => [...worker.output.matchAll(/silent\[.*] succeeded in ([\d.e-]+)s/g)].map(([, s]) => Number(s))
+  await vi.waitFor(() => expect(listRuntimes()).toHaveLength(50), patiently)
+  // Each has slept for this long.
+  expect(Math.min(...listRuntimes())).toBeGreaterThan(0.19)
+  expect(worker.output.match(/silent\[.*] received/g)).toHaveLength(50)
+  expect(await call('threads', 'count_threads')).toBe(0)
+  expect(await call('unfit', 'wait_late')).toContain('TypeError')
+}, 300_000)
 
 test("coroutines store their states with django-db, and use Django's async queries", async () => {
   const { rig, worker } = await compareWithDef('rabbitmq', 50, { withDjango: true })
@@ -28,9 +49,9 @@ test("coroutines store their states with django-db, and use Django's async queri
   expect(worker.output).not.toContain('SynchronousOnlyOperation')
 }, 300_000)
 
-test('a time limit or a termination cancels its call alone, even one that resists', async () => {
+test.each(['all', 'none'] as const)('with %s hooks, a time limit or a termination cancels its call alone, even one that resists', async (hooks) => {
   const { app, start, send, call, sendMany, waitAt, open, waitForFile, readFile } =
-    await useAwaits('rabbitmq')
+    await useAwaits('rabbitmq', { hooks })
   const worker = await start()
   const bystanders = await sendMany('wait_early', 'end', 5)
   const { pid } = (await waitAt('end', 5))[0]!

@@ -16,6 +16,8 @@ export interface Play {
   /** @default prefork */
   readonly pool?: 'prefork' | 'threads' | 'gevent' | 'solo'
   readonly plays?: 'recycling' | 'worker kills'
+  /** The hooks that the tasks of `awaits.py` have. @default all */
+  readonly hooks?: 'all' | 'after' | 'none'
   readonly flags?: readonly string[]
   readonly conf?: object
   /** An environment with another Celery, which has Sentry too. */

@@ -11,7 +11,7 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable
-from contextvars import copy_context
+from contextvars import Context, copy_context
 from functools import partial
 from typing import Any
 
@@ -24,8 +24,9 @@ from .awaited_call import CLEANUP_S, AwaitedCall, current_call
 from .call_threads import CallThreads
 from .coroutines import use_event_loop
 from .event_loop import EventLoop
+from .head_start import HeadStarts
 from .loop_watch import LoopWatch
-from .requests import Requests
+from .requests import Delivered, Requests
 
 logger = logging.getLogger("celery.worker")
 
@@ -78,6 +79,7 @@ class AsyncChild:
         self._measures_memory = bool(worker.max_memory_per_child)
         self._requests = Requests(worker)
         self._threads = CallThreads(worker.app)
+        self._head_starts = HeadStarts(worker)
         self._watch = LoopWatch(events)
         self._context = copy_context()
         self._calls: dict[int, AwaitedCall] = {}
@@ -103,19 +105,48 @@ class AsyncChild:
         while (frame := self._link.receive()) is not None:
             job = frame["job"]
             if frame["type"] == "run":
-                call = self._calls[job] = AwaitedCall(self._events, self._threads)
-                self._threads.start(partial(self._context.copy().run, self._run, job, call, frame))
+                self._take(frame)
             elif (running := self._calls.get(job)) is not None:
                 running.interrupt(frame["how"])
                 if running.is_killed:
                     self._killed_at.setdefault(job, time.monotonic())
 
-    def _run(self, job: int, call: AwaitedCall, frame: Frame) -> None:
+    def _take(self, frame: Frame) -> None:
+        call = self._calls[frame["job"]] = AwaitedCall(self._events, self._threads)
+        context = self._context.copy()
+        context.run(current_call.set, call)
+        if self._head_starts.may_start(frame["message"]["headers"].get("task")):
+            self._events.post(partial(context.run, self._start_early, call, frame))
+        else:
+            self._threads.start(partial(context.run, self._run_in_thread, call, frame, None))
+
+    def _start_early(self, call: AwaitedCall, frame: Frame) -> None:
+        message = None
+
+        def summon(context: Context, may_stay_on_loop: bool) -> None:
+            if may_stay_on_loop:
+                context.run(self._run, call, frame, message)
+            else:
+                work = partial(context.run, self._run_in_thread, call, frame, message)
+                self._threads.start(work, is_urgent=call.is_awaiting)
+
+        # The tracer meets the same error, and settles the call.
+        with contextlib.suppress(Exception):
+            message = self._requests.receive(frame)
+            request = message.ending.request
+            if request is not None and not call.is_killed and self._head_starts.start(request, call, summon):
+                return
+        summon(copy_context(), False)
+
+    def _run_in_thread(self, call: AwaitedCall, frame: Frame, message: Delivered | None) -> None:
         call.thread_id = threading.get_ident()
-        current_call.set(call)
+        self._threads.on_wake()
+        self._run(call, frame, message)
+
+    def _run(self, call: AwaitedCall, frame: Frame, message: Delivered | None) -> None:
+        job = frame["job"]
         try:
-            self._threads.on_wake()
-            end = self._requests.run(frame)
+            end = self._requests.run(frame, message)
             answer = encode("end", job=job, end=end, rss=mem_rss() * 1_024 if self._measures_memory else 0)
         except BaseException as error:
             answer = encode("lost", job=job, detail=type(error).__name__, isStuck=call.was_abandoned)

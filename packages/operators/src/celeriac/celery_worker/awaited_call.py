@@ -28,6 +28,8 @@ CLEANUP_S = 1.0
 # A coroutine that is further ahead of its thread waits for it.
 _MOST_DEFERRED = 100
 
+_joining = threading.Lock()
+
 current_call: ContextVar["AwaitedCall | None"] = ContextVar("awaited_call", default=None)
 
 
@@ -72,6 +74,7 @@ class AwaitedCall:
         self.label = "a call"
         self.loop = events.loop
         self.thread_id = threading.get_ident()
+        self.started_at: float | None = None  # Only after a head start.
         self.is_awaiting = False
         self.is_holding_loop = False
         self.is_killed = False
@@ -84,6 +87,8 @@ class AwaitedCall:
         self._is_terminated = False
         self._is_soft_cancel = False
         self._running: tuple[asyncio.Task[Any], AnyCoroutine, Context] | None = None
+        self._early_context: Context | None = None  # It is set until the tracer has joined a head start.
+        self._summon: Callable[[bool], None] | None = None
         self._value: Any = None
         self._error: BaseException | None = None
         self._overriding_error: BaseException | None = None
@@ -100,10 +105,17 @@ class AwaitedCall:
         self.is_awaiting = True
         self._events.post(partial(self._start, coroutine, context))
         self._serve_errands()
-        for variable, value in context.items():
-            if variable is not current_call and variable.get(None) is not value:
-                variable.set(value)
-        return self._take_outcome()
+        return self._take_outcome(context)
+
+    def join(self) -> Any:
+        """Does the rest of `wait_for`, for a coroutine that `start_early` has started."""
+        with _joining:
+            context, self._early_context, has_ended = self._early_context, None, not self.is_awaiting
+        assert context is not None
+        self._run_errands()
+        if not has_ended:
+            self._serve_errands()
+        return self._take_outcome(context)
 
     def _serve_errands(self) -> None:
         wake = None
@@ -111,8 +123,11 @@ class AwaitedCall:
             self._turns.on_sleep(has_turn=wake is not _Wake.URGENT_ERRAND)
             wake = self._receive()
             self._turns.on_wake()
-            while self._errands:
-                self._errands.popleft()()
+            self._run_errands()
+
+    def _run_errands(self) -> None:
+        while self._errands:
+            self._errands.popleft()()
 
     def _receive(self) -> _Wake:
         """An ordinary child is interrupted by signals, whose handlers raise their errors here."""
@@ -125,7 +140,10 @@ class AwaitedCall:
                 self.override_outcome(error)
                 self.interrupt("terminate")
 
-    def _take_outcome(self) -> Any:
+    def _take_outcome(self, context: Context) -> Any:
+        for variable, own in context.items():
+            if variable is not current_call and variable.get(None) is not own:
+                variable.set(own)
         value, error = self._value, self._overriding_error or self._error
         self._value = self._error = self._overriding_error = None
         if self.is_killed:
@@ -158,13 +176,18 @@ class AwaitedCall:
 
     # The rest runs on the loop.
 
+    def start_early(self, coroutine: AnyCoroutine, context: Context, summon: Callable[[bool], None]) -> None:
+        """Calls `summon` when the tracer is needed, with True if the coroutine has returned and left no errand."""
+        self.is_awaiting, self._early_context, self._summon = True, context, summon
+        self._start(coroutine, context)
+
     def defer(self, errand: Callable[[], object]) -> None:
         """The call's thread runs its errands in order, and before the call is settled."""
         if len(self._errands) >= _MOST_DEFERRED:
             self.run_errand(errand)
         else:
             self._errands.append(partial(copy_context().run, errand))
-            self._turns.request(partial(self._inbox.put, _Wake.ERRAND))
+            self._wake(_Wake.ERRAND)
 
     def run_errand(self, errand: Callable[[], Any]) -> Any:
         """Blocks the loop until the call's thread has the answer."""
@@ -179,7 +202,7 @@ class AwaitedCall:
         self.is_holding_loop = True
         try:
             self._errands.append(partial(copy_context().run, run))
-            self._inbox.put(_Wake.URGENT_ERRAND)
+            self._wake(_Wake.URGENT_ERRAND)
             return answer.result()
         finally:
             self.is_holding_loop = False
@@ -248,5 +271,19 @@ class AwaitedCall:
 
     def _end(self, value: Any, error: BaseException | None) -> None:
         self._value, self._error = value, error
-        self._running, self._pending, self.is_awaiting = None, None, False
-        self._turns.request(partial(self._inbox.put, _Wake.END))
+        self._running = self._pending = None
+        self._wake(_Wake.END)
+
+    def _wake(self, wake: _Wake) -> None:
+        with _joining:
+            self.is_awaiting = wake is not _Wake.END
+            is_early = self._early_context is not None
+        if is_early:
+            # The tracer finds the errands and the outcome when it joins.
+            summon, self._summon = self._summon, None
+            if summon is not None:
+                summon(wake is _Wake.END and self._error is None and not self.is_killed)
+        elif wake is _Wake.URGENT_ERRAND:
+            self._inbox.put(wake)
+        else:
+            self._turns.request(partial(self._inbox.put, wake))

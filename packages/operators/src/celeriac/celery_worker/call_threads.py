@@ -35,9 +35,9 @@ class CallThreads(Turns):
         # Celery would make a result backend, with its connections, for each thread.
         self._backends: list[Any] | None = None if app.backend.thread_safe else []
 
-    def start(self, work: Work) -> None:
+    def start(self, work: Work, *, is_urgent: bool = False) -> None:
         with self._lock:
-            self._new.append(work)
+            (self._new.appendleft if is_urgent else self._new.append)(work)
             self._give_turns(_TURNS)
 
     def request(self, wake: Work) -> None:

@@ -8,7 +8,8 @@ import sys
 import threading
 import traceback
 from collections.abc import Callable
-from types import CoroutineType
+from contextvars import ContextVar
+from types import CoroutineType, FunctionType
 from typing import Any
 
 from celery import Task
@@ -33,6 +34,9 @@ _GO_BETWEENS = (
     "celery.local",
 )
 
+# The call's coroutine has had a head start, so the tracer calls this instead of the task's function.
+join_instead: ContextVar[Callable[[], Any] | None] = ContextVar("join_instead", default=None)
+
 _loops: dict[int, EventLoop] = {}  # By process id, because a fork does not inherit a loop's thread.
 _starting = threading.Lock()
 _forking_pid: int | None = None
@@ -44,6 +48,17 @@ def is_async(task: Any) -> bool:
     while hasattr(function, "__wrapped__") and getattr(function, "__globals__", {}).get("__package__") == "celery.app":
         function = function.__wrapped__
     return inspect.iscoroutinefunction(function) and type(task).__call__ is Task.__call__
+
+
+def find_unwrapped_function(task: Any) -> Callable[..., Any] | None:
+    """Gives the function of an async task, unless the tracer would run more than `autoretry_for` around it."""
+    outer, inner = task.run, getattr(task, "_orig_run", task.run)
+    if type(outer) is not FunctionType or type(inner) is not FunctionType or inner.__globals__ is not globals():
+        return None
+    if outer is not inner and outer.__globals__["__name__"] != "celery.app.autoretry":
+        return None
+    function = vars(inner)["__wrapped__"]
+    return function if inspect.iscoroutinefunction(function) and type(task).__call__ is Task.__call__ else None
 
 
 def read_concurrency(app: Any, problems: Problems) -> int:
@@ -84,6 +99,9 @@ def _wrap(task: Any, function: Callable[..., Any], advice: str | None) -> Callab
 
     @functools.wraps(function)
     def run(*args: Any, **kwargs: Any) -> Any:
+        if (join := join_instead.get()) is not None:
+            join_instead.set(None)
+            return join()
         result = function(*args, **kwargs)
         if not isinstance(result, CoroutineType):
             return result

@@ -151,14 +151,25 @@ class Requests:
         """Holds only for a process that runs one call at a time."""
         return self._pool.is_tracing
 
-    def run(self, frame: Frame) -> Frame:
-        return self._handle(frame, self._execute, "ack")
+    def receive(self, frame: Frame) -> Delivered:
+        """Does the part of `run` that precedes the tracer. The current context belongs to the call from then on."""
+        message = self._open(frame)
+        _current.set(ending := message.ending)
+        ending.request = self._read(message, ending)
+        if ending.request is not None:
+            self._announce(ending.request)
+        return message
+
+    def run(self, frame: Frame, received: Delivered | None = None) -> Frame:
+        if received is not None:
+            return self._handle(received, frame, self._trace, "ack")
+        return self._handle(self._open(frame), frame, self._execute, "ack")
 
     def report(self, frame: Frame) -> Frame:
         """Tells the backend, the errbacks and the chord of a call that cannot. If that fails, another worker tries."""
-        return self._handle(frame, self._tell, "requeue")
+        return self._handle(self._open(frame), frame, self._tell, "requeue")
 
-    def _handle(self, frame: Frame, act: Callable[[Ending, Frame], None], after_fault: str) -> Frame:
+    def _open(self, frame: Frame) -> Delivered:
         ending = Ending(self._worker.celeriac_policies, is_unread=frame.get("isUnread", False))
         ending.time_limit = frame.get("timeLimit")
         fields = _restore_types(frame["message"]) if self._is_on_redis else frame["message"]
@@ -166,9 +177,13 @@ class Requests:
         message.ending = ending
         if NOTE_HEADER in message.headers:
             ending.keyed = KeyedCall(message.headers.pop(NOTE_HEADER))
-        token = _current.set(ending)
+        return message
+
+    def _handle(self, message: Delivered, frame: Frame, act: Callable[[Ending, Frame], None], after_fault: str) -> Frame:
+        token = _current.set(ending := message.ending)
         try:
-            ending.request = self._read(message, ending)
+            if ending.request is None and ending.error is None:
+                ending.request = self._read(message, ending)
             if ending.request is not None:
                 act(ending, frame)
         except Exception:
@@ -230,13 +245,19 @@ class Requests:
             )
         return self._classes[name]
 
-    def _execute(self, ending: Ending, _frame: Frame) -> None:
-        request = ending.request
+    def _execute(self, ending: Ending, frame: Frame) -> None:
+        self._announce(ending.request)
+        self._trace(ending, frame)
+
+    def _announce(self, request: Any) -> None:
         if logger.isEnabledFor(logging.INFO):
             shown = {"args": request.argsrepr, "kwargs": request.kwargsrepr}
             context = {"id": request.id, "name": request.name, "eta": request.eta, **shown}
             logger.info(trace.LOG_RECEIVED, context, extra={"data": context})
         signals.task_received.send(sender=self._worker.consumer, request=request)
+
+    def _trace(self, ending: Ending, _frame: Frame) -> None:
+        request = ending.request
         with forget_revocations([request.id]):
             reason = "revoked" if request.id in state.revoked else "expired"
             try:
