@@ -40,12 +40,12 @@ async function startCrm() {
 
 test("the guide's async task serves many customers at once, within their limits and on shared connections", async () => {
   const otherPython = ensureSideEnvironment('awaits', [join(import.meta.dirname, 'awaits-requirements.txt')])
-  const { app, folder, start } = await useProbes('rabbitmq', { otherPython })
+  const { app, folder, start } = await useProbes('rabbitmq', { otherPython, hooks: 'none' })
   const guide = await readFile(new URL('../../../docs/guide/celery.md', import.meta.url), 'utf8')
   const [, code = ''] = /## Await many calls at once[^]*?```python\n([^]*?)```/.exec(guide) ?? []
   await writeFile(join(folder, 'contacts.py'), code)
   const crm = await startCrm()
-  await start(['-A', 'shop', '-I', 'contacts'], {
+  await start(['-A', 'awaits', '-I', 'contacts'], {
     PYTHONPATH: folder,
     CRM_URL: crm.url,
     NO_PROXY: '127.0.0.1',

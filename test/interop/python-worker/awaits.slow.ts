@@ -15,11 +15,11 @@ test.each([
 )
 
 test.each([
-  ['5.4', 'after'],
-  ['5.6', 'all'],
+  ['5.4', 'without hooks before them', { hooks: 'after' }],
+  ['5.6', 'with Sentry', {}],
 ] as const)(
-  'coroutines on Celery %s with %s hooks end as they do with def',
-  (version, hooks) => compareWithDef('rabbitmq', 50, { ...findPython(version), hooks }),
+  'coroutines on Celery %s %s end as they do with def',
+  (version, _, play) => compareWithDef('rabbitmq', 50, { ...findPython(version), ...play }),
   600_000,
 )
 
@@ -29,7 +29,8 @@ test('coroutines without hooks or results need no thread, and report their whole
   await sendMany('silent', 'end', 50)
   await waitAt('end', 50)
   open('end')
-  const listRuntimes = () => [...worker.output.matchAll(/silent\[.*] succeeded in ([\d.e-]+)s/g)].map(([, s]) => Number(s))
+  const listRuntimes = () =>
+    [...worker.output.matchAll(/silent\[.*] succeeded in ([\d.e-]+)s/g)].map(([, s]) => Number(s))
   await vi.waitFor(() => expect(listRuntimes()).toHaveLength(50), patiently)
   // Each has slept for this long.
   expect(Math.min(...listRuntimes())).toBeGreaterThan(0.19)
@@ -49,46 +50,52 @@ test("coroutines store their states with django-db, and use Django's async queri
   expect(worker.output).not.toContain('SynchronousOnlyOperation')
 }, 300_000)
 
-test.each(['all', 'none'] as const)('with %s hooks, a time limit or a termination cancels its call alone, even one that resists', async (hooks) => {
-  const { app, start, send, call, sendMany, waitAt, open, waitForFile, readFile } =
-    await useAwaits('rabbitmq', { hooks })
-  const worker = await start()
-  const bystanders = await sendMany('wait_early', 'end', 5)
-  const { pid } = (await waitAt('end', 5))[0]!
+test.each(['all', 'none'] as const)(
+  'with %s hooks, a time limit or a termination cancels its call alone, even one that resists',
+  async (hooks) => {
+    const { app, start, send, call, sendMany, waitAt, open, waitForFile, readFile } = await useAwaits(
+      'rabbitmq',
+      { hooks },
+    )
+    const worker = await start()
+    const bystanders = await sendMany('wait_early', 'end', 5)
+    const { pid } = (await waitAt('end', 5))[0]!
 
-  const soft = { softTimeLimit: 0.2 }
-  expect(await call('saving', 'save_at_limit', [], soft)).toBe('saved')
-  expect(await call('soft', 'wait_early', ['never'], soft)).toContain('SoftTimeLimitExceeded')
-  expect(await call('hard', 'wait_early', ['never'], { timeLimit: 0.2 })).toMatch(/\bTimeLimitExceeded/)
-  await waitForFile('cancelled-hard')
+    const soft = { softTimeLimit: 0.2 }
+    expect(await call('saving', 'save_at_limit', [], soft)).toBe('saved')
+    expect(await call('soft', 'wait_early', ['never'], soft)).toContain('SoftTimeLimitExceeded')
+    expect(await call('hard', 'wait_early', ['never'], { timeLimit: 0.2 })).toMatch(/\bTimeLimitExceeded/)
+    await waitForFile('cancelled-hard')
 
-  const revoked = await send('revoked', 'wait_late', ['revocation'])
-  await waitAt('revocation', 1)
-  await app.control.terminate('revoked')
-  await waitForFile('cancelled-revoked')
-  expect(await getAll([revoked])).toEqual([expect.stringContaining('Revoked')])
+    const revoked = await send('revoked', 'wait_late', ['revocation'])
+    await waitAt('revocation', 1)
+    await app.control.terminate('revoked')
+    await waitForFile('cancelled-revoked')
+    expect(await getAll([revoked])).toEqual([expect.stringContaining('Revoked')])
 
-  expect(await call('exit', 'raise_base', ['exit'])).toContain('WorkerLostError')
-  expect(await call('cancel', 'raise_base', ['cancel'])).toContain('CancelledError')
+    expect(await call('exit', 'raise_base', ['exit'])).toContain('WorkerLostError')
+    expect(await call('cancel', 'raise_base', ['cancel'])).toContain('CancelledError')
 
-  expect(await call('blocker', 'block_loop', [], { timeLimit: 0.2 })).toMatch(/\bTimeLimitExceeded/)
-  expect(worker.output).toMatch(
-    /blocked by task block_loop\[blocker].*\n.*awaits\.py", line \d+.*\n +time\.sleep/,
-  )
-  expect(await call('soft-blocker', 'block_loop', [], soft)).toContain('SoftTimeLimitExceeded')
+    expect(await call('blocker', 'block_loop', [], { timeLimit: 0.2 })).toMatch(/\bTimeLimitExceeded/)
+    expect(worker.output).toMatch(
+      /blocked by task block_loop\[blocker].*\n.*awaits\.py", line \d+.*\n +time\.sleep/,
+    )
+    expect(await call('soft-blocker', 'block_loop', [], soft)).toContain('SoftTimeLimitExceeded')
 
-  expect(await call('deaf', 'ignore_cancellation', [], { timeLimit: 0.2 })).toMatch(/\bTimeLimitExceeded/)
-  await waitForFile('closed')
+    expect(await call('deaf', 'ignore_cancellation', [], { timeLimit: 0.2 })).toMatch(/\bTimeLimitExceeded/)
+    await waitForFile('closed')
 
-  // An ordinary child is killed, too.
-  expect(await call('ordinary', 'block', ['never'], { timeLimit: 0.2 })).toMatch(/\bTimeLimitExceeded/)
-  expect(Number(await readFile('blocking-never'))).not.toBe(pid)
+    // An ordinary child is killed, too.
+    expect(await call('ordinary', 'block', ['never'], { timeLimit: 0.2 })).toMatch(/\bTimeLimitExceeded/)
+    expect(Number(await readFile('blocking-never'))).not.toBe(pid)
 
-  open('end')
-  expect(await getAll(bystanders)).toEqual(bystanders.map(() => pid))
-  // Code of the deaf call may still be running there.
-  await vi.waitFor(() => expect(isRunning(String(pid))).toBe(false), patiently)
-}, 300_000)
+    open('end')
+    expect(await getAll(bystanders)).toEqual(bystanders.map(() => pid))
+    // Code of the deaf call may still be running there.
+    await vi.waitFor(() => expect(isRunning(String(pid))).toBe(false), patiently)
+  },
+  300_000,
+)
 
 test('a call that crashes or freezes its child fails alone, and the late-acknowledged calls beside it finish', async () => {
   const { start, call, sendMany, waitAt, open } = await useAwaits('rabbitmq')

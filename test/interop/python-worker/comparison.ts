@@ -16,7 +16,7 @@ export interface Play {
   /** @default prefork */
   readonly pool?: 'prefork' | 'threads' | 'gevent' | 'solo'
   readonly plays?: 'recycling' | 'worker kills'
-  /** The hooks that the tasks of `awaits.py` have. @default all */
+  /** The hooks that the tasks of `awaits.py` have. With it, Sentry is left out. @default all */
   readonly hooks?: 'all' | 'after' | 'none'
   readonly flags?: readonly string[]
   readonly conf?: object

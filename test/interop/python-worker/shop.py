@@ -339,7 +339,7 @@ if "DJANGO_SETTINGS_MODULE" in os.environ:
         return was_closed
 
 
-if "otherPython" in SETUP:
+if "otherPython" in SETUP and "hooks" not in SETUP:
     import sentry_sdk
     from sentry_sdk.transport import Transport
 

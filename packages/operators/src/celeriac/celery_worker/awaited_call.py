@@ -82,7 +82,7 @@ class AwaitedCall:
         self._events = events
         self._turns = turns
         self._inbox: SimpleQueue[_Wake] = SimpleQueue()
-        self._errands: deque[Callable[[], None]] = deque()
+        self._errands: deque[Callable[[], object]] = deque()
         self._pending: Interruption | None = None
         self._is_terminated = False
         self._is_soft_cancel = False

@@ -2,6 +2,7 @@
 
 import asyncio
 import functools
+import importlib
 import inspect
 import os
 import sys
@@ -158,4 +159,4 @@ def _drop_broken_django_connections() -> None:
                 connection.close()
 
     if "django.db" in sys.modules:
-        sys.modules["asgiref.sync"].SyncToAsync.single_thread_executor.submit(drop)
+        importlib.import_module("asgiref.sync").SyncToAsync.single_thread_executor.submit(drop)

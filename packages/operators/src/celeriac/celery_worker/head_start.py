@@ -53,7 +53,9 @@ class HeadStarts:
         with contextlib.suppress(Exception):
             args, kwargs, embed = payload
             fields = request.request_dict
-            fields.update({"args": args, "kwargs": kwargs, "hostname": self._hostname, "is_eager": False}, **embed or {})
+            fields.update(
+                {"args": args, "kwargs": kwargs, "hostname": self._hostname, "is_eager": False}, **embed or {}
+            )
             own = TaskRequest(fields, args=args, called_directly=False, kwargs=kwargs)
             # Celery would give this request to the task's first direct call of itself.
             own._protected = 1

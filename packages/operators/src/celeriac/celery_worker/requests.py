@@ -179,7 +179,9 @@ class Requests:
             ending.keyed = KeyedCall(message.headers.pop(NOTE_HEADER))
         return message
 
-    def _handle(self, message: Delivered, frame: Frame, act: Callable[[Ending, Frame], None], after_fault: str) -> Frame:
+    def _handle(
+        self, message: Delivered, frame: Frame, act: Callable[[Ending, Frame], None], after_fault: str
+    ) -> Frame:
         token = _current.set(ending := message.ending)
         try:
             if ending.request is None and ending.error is None:
