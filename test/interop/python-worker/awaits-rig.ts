@@ -25,8 +25,10 @@ export async function useAwaits(broker: BrokerKind, play: Partial<Play> = {}) {
     waitAt: (gate: string, count: number) =>
       vi.waitUntil(() => listAt(gate).length >= count && listAt(gate), patiently),
     /** Sends calls with the ids `GATE-0`, `GATE-1` and so on. */
-    sendMany: (task: string, gate: string, count: number) =>
-      Promise.all(Array.from({ length: count }, (_, index) => rig.send(`${gate}-${index}`, task, [gate]))),
+    sendMany: (task: string, gate: string, count: number, options = {}) =>
+      Promise.all(
+        Array.from({ length: count }, (_, index) => rig.send(`${gate}-${index}`, task, [gate], options)),
+      ),
   }
 }
 

@@ -42,6 +42,9 @@ def set_owner(task_id, **_):
 @signals.task_postrun.connect
 def note_owner(task_id, **_):
     note(task_id, "owner", owner.get())
+    # Celery's child would keep it for its next call.
+    if not IS_ASYNC:
+        owner.set(None)
 
 
 NotedAfter = type(
@@ -122,6 +125,9 @@ def report(self):
 async def misbehave(self, how):
     if IS_ASYNC:
         await asyncio.sleep(0)
+    elif self.request.retries:
+        # On Celery's worker, an attempt can overtake the storing of the last one's RETRY.
+        wait_for_mark(f"retried-{self.request.id}-{self.request.retries - 1}")
     if how == "retry" and not self.request.retries:
         raise self.retry(exc=KeyError("once"))
     if how == "exhaust":

@@ -26,7 +26,7 @@ test.each([
 test('coroutines without hooks or results need no thread, and report their whole runtime', async () => {
   const { start, call, sendMany, waitAt, open } = await useAwaits('rabbitmq', { hooks: 'none' })
   const worker = await start(['-l', 'info'])
-  await sendMany('silent', 'end', 50)
+  await sendMany('silent', 'end', 50, { ignoreResult: true })
   await waitAt('end', 50)
   open('end')
   const listRuntimes = () =>
@@ -197,7 +197,8 @@ test('coroutines finish at a restart and a warm shutdown, and return after a col
 }, 300_000)
 
 test('a child is forked for the first coroutine, and a worn one finishes its calls', async () => {
-  const { app, start, send, call, waitAt, open } = await useAwaits('redis')
+  const { app, names, start, send, call, waitAt, open } = await useAwaits('redis')
+  const { records } = await recordHistory(names)
   await start(['--max-tasks-per-child', '2'])
   const [stats] = (await app.control.inspect.stats({ limit: 1, timeout: 120 })).values()
   expect(stats).toMatchObject({ pool: { processes: [expect.any(Number), expect.any(Number)] } })
@@ -209,6 +210,8 @@ test('a child is forked for the first coroutine, and a worn one finishes its cal
   expect(await call('third', 'wait_early', ['free'])).not.toBe(pid)
   open('end')
   expect(await getAll([long])).toEqual([pid])
+  const recorded = expect.objectContaining({ id: 'long', state: 'succeeded' })
+  await vi.waitFor(() => expect(records).toContainEqual(recorded), patiently)
   await vi.waitFor(() => expect(isRunning(String(pid))).toBe(false), patiently)
 }, 300_000)
 

@@ -2,6 +2,7 @@
 
 import collections
 import json
+import os
 import sys
 import time
 
@@ -44,6 +45,11 @@ def wait_for_ends(attempts):
 
     wait_until(lambda: not list_open(), list_open)
 
+
+if "DJANGO_SETTINGS_MODULE" in os.environ:
+    import django
+
+    django.setup()
 
 visits = [f"visit-{number}" for number in range(COUNT)]
 for name in visits:

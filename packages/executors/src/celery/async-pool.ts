@@ -88,10 +88,23 @@ export class AsyncPool implements TaskPool {
 
   run(job: Job): RunningJob {
     const call = new AsyncCall(++this.#jobs, job, this.#settler)
+    const sender = this.#findEarlierAttempt(job)
+    // Celery sends a retry before it stores RETRY, which would overwrite the end of a quick next attempt.
+    if (sender === undefined) this.#accept(call)
+    else void sender.end.then(() => call.hasEnded || this.#accept(call))
+    return call
+  }
+
+  #accept(call: AsyncCall): void {
     if (this.#isStopped) call.kill('handed_back')
     else if (!this.#tryStart(call)) this.#waiting.add(call)
     this.#forkIfNeeded()
-    return call
+  }
+
+  #findEarlierAttempt({ request: { id, retries } }: Job): AsyncCall | undefined {
+    if (retries === 0) return undefined
+    const running = [...this.#members].flatMap(({ calls }) => [...calls.values()])
+    return running.find(({ job: { request } }) => request.id === id && request.retries < retries)
   }
 
   #listOpen(isForSuspects: boolean): Member[] {
