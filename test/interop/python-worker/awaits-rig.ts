@@ -38,7 +38,7 @@ export const getAll = (calls: readonly { get(options: object): Promise<unknown> 
 type Rig = Awaited<ReturnType<typeof useAwaits>>
 type Report = Record<string, [state: string, result: string, journal: string[]]>
 
-async function drive({ env }: Rig, count: number, AWAITS_STYLE: string): Promise<Report> {
+export async function drive({ env }: Rig, count: number, AWAITS_STYLE: string): Promise<Report> {
   const options = { cwd: import.meta.dirname, env: { ...env, AWAITS_STYLE }, maxBuffer: 2 ** 26 }
   const args = ['awaits_drive.py', String(count)]
   return JSON.parse((await promisify(execFile)(env.CELERIAC_PYTHON, args, options)).stdout) as Report

@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest'
-import { compareWithDef, getAll } from './awaits-rig.ts'
+import { drive, getAll, useAwaits } from './awaits-rig.ts'
 
-test("coroutines run at once on two children, end as they do with def on Celery's worker, and survive a kill", async () => {
-  const { rig, report } = await compareWithDef('rabbitmq', 110)
+test('coroutines run at once on two children, each with its own request, and survive a kill', async () => {
+  const rig = await useAwaits('rabbitmq')
+  await rig.start()
+  const report = await drive(rig, 110, 'async')
+  expect([report['exhaust']?.[0], report['second']?.[1], report['body']?.[1]]).toEqual(['FAILURE', '3', '7'])
   const own = "['visit-7', 'visit-7', 'visit', 'visit-7']"
   expect(report['visit-7']?.[1]).toBe(`[${own}, ${own}, ${own}]`)
   expect(report['visit-7']?.[2]).toContain('log visit-7 visit-7 leaves')

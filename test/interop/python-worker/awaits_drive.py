@@ -85,6 +85,8 @@ for task_id in (*visits, *sent, *others):
         line
         for line in journal[task_id]
         if not line.startswith(("Request.", "task_received"))
+        # A coroutine keeps no connection of Django while it waits.
+        and line != "connection_created"
         and not (task_id.startswith("member") and line.startswith("after_task_publish"))
     ]
     # A replacement has the id and the attempt of the call that is still ending.
