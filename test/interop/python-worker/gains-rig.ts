@@ -2,11 +2,12 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, vi } from 'vitest'
 import type { BrokerKind } from '../stock-celery.ts'
+import type { Play } from './comparison.ts'
 import { patiently, useProbes } from './probe-rig.ts'
 
 /** The application of `gains.py`. */
-export async function useGains(broker: BrokerKind) {
-  const rig = await useProbes(broker)
+export async function useGains(broker: BrokerKind, play: Partial<Play> = {}) {
+  const rig = await useProbes(broker, play)
   const read = (name: string): unknown[][] => {
     const file = join(rig.folder, name)
     const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []

@@ -2,15 +2,16 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, vi } from 'vitest'
 import { python, type BrokerKind } from '../stock-celery.ts'
+import type { Play } from './comparison.ts'
 import { useGains } from './gains-rig.ts'
 import { patiently } from './probe-rig.ts'
 
 /** The application of `keyed.py`, and its scenes, which a plain Celery caller plays. */
-export async function useKeyed(broker: BrokerKind) {
-  const rig = await useGains(broker)
+export async function useKeyed(broker: BrokerKind, setup: Partial<Play> = {}) {
+  const rig = await useGains(broker, setup)
   const open = (name: string): void => writeFileSync(join(rig.folder, `${name}.go`), '')
   const play = async (...scene: string[]): Promise<unknown[] | undefined> => {
-    const caller = rig.run(python, ['keyed.py', ...scene])
+    const caller = rig.run(setup.otherPython ?? python, ['keyed.py', ...scene])
     expect(await caller.closed, caller.output).toBe(0)
     return rig.read('seen').at(-1)
   }

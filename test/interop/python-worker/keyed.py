@@ -140,6 +140,18 @@ def train(job):
     return job
 
 
+def find_owner(row):
+    from django_celery_results.models import TaskResult
+
+    write("lookups", row)
+    return TaskResult.objects.get(task_id=row).task_name
+
+
+@app.task(name="bill", celeriac={"unique": {"key": find_owner, "for": 3600}})
+def bill(row):
+    return row
+
+
 @app.task(name="misfit", celeriac={"rate": {"key": lambda: object(), "limit": 100}})
 def misfit():
     pass
@@ -270,6 +282,28 @@ def slow_keys():
     )
 
 
+def migrate():
+    import django
+    from django.core.management import call_command
+
+    django.setup()
+    call_command("migrate", verbosity=0)
+
+
+def uncommitted_row():
+    """The second row has the same owner, and its call is sent inside the transaction that creates it."""
+    from django.db import transaction
+    from django_celery_results.models import TaskResult
+
+    TaskResult.objects.create(task_id="first", task_name="acme")
+    first = bill.delay("first").get(timeout=100)
+    with transaction.atomic():
+        TaskResult.objects.create(task_id="second", task_name="acme")
+        second = bill.delay("second")
+        wait_for(lambda: read("lookups").count(["second"]) > 1)
+    write("seen", first, second.get(timeout=100))
+
+
 def missing_row():
     result = train.apply_async(["gone"], task_id="gone", link_error=note_failure.s())
     write(
@@ -282,4 +316,5 @@ def missing_row():
 if __name__ == "__main__":
     import keyed
 
+    app.loader.import_default_modules()
     getattr(keyed, sys.argv[1])(*sys.argv[2:])

@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest'
 import { cliPath } from '../../support/processes.ts'
 import { python } from '../stock-celery.ts'
 import { checkCallLogs } from './call-logs.ts'
+import { findPython } from './comparison.ts'
 import { answeredBy, failedWith, useKeyed } from './keyed-rig.ts'
 import { patiently } from './probe-rig.ts'
 
@@ -88,3 +89,33 @@ test.each(['threads', 'gevent', 'solo'])(
   checkCallLogs,
   300_000,
 )
+
+test("a key reads Django's database, and waits for a row that is not committed yet", async () => {
+  const { start, play, playDuplicates } = await useKeyed('redis', { withDjango: true })
+  await play('migrate')
+  await start('one')
+  expect(await play('uncommitted_row')).toEqual(['first', 'first'])
+  expect(await playDuplicates(['replace'])).toEqual({ replace: [answeredBy('replace'), 2] })
+}, 300_000)
+
+test('merged calls get their results from the rpc backend', async () => {
+  const { start, play } = await useKeyed('redis', { conf: { result_backend: 'rpc://' } })
+  await start('one')
+  expect(await play('one_by_one')).toEqual([20, [1, 1, 3, 4], 3])
+}, 300_000)
+
+test('Celery 5.4 merges calls on RabbitMQ, across two workers', async () => {
+  const { start, play, playDuplicates, open } = await useKeyed('rabbitmq', findPython('5.4'))
+  await Promise.all([start('one'), start('two')])
+  open('other name')
+  expect(await playDuplicates(['retry', 'fail', 'replace'])).toEqual({
+    retry: [answeredBy('retry'), 1],
+    fail: [failedWith("Refused('fail', 7)"), 1],
+    replace: [answeredBy('replace'), 2],
+  })
+  expect(await play('slow_keys')).toEqual([
+    'passed',
+    [expect.any(String)],
+    expect.stringContaining('TypeError'),
+  ])
+}, 600_000)
