@@ -1,7 +1,7 @@
 """The rules for ids and chords that Celeriac adds to a result backend."""
 
 import pytest
-from celery import Celery, states
+from celery import Celery, signals, states
 from celery.app.task import Context
 from celery.backends.cache import CacheBackend
 from celery.backends.redis import RedisBackend
@@ -33,6 +33,24 @@ def test_only_a_new_call_replaces_the_success_of_its_id(redelivered, kept):
     app.backend.mark_as_done(f"id-{kept}", "first")
     store.apply(task_id=f"id-{kept}", throw=True)
     assert app.backend.get_task_meta(f"id-{kept}", cache=False)["result"] == kept
+
+
+@pytest.mark.parametrize("is_reused", [False, True])
+def test_an_attempt_does_not_overwrite_the_success_of_its_quick_retry(is_reused):
+    app, task_id = make_app(CacheBackend, "memory://"), f"quick-{is_reused}"
+
+    @app.task(bind=True, shared=False)
+    def overtaken(task):
+        if task.request.retries:
+            return app.backend.mark_as_done(task_id, "retried")
+        signals.before_task_publish.send(task.name, headers={"id": task_id, "retries": 1}, properties={}, body=None)
+        task.apply(task_id=task_id, retries=1, throw=True)
+        return app.backend.mark_as_retry(task_id, KeyError(), None)
+
+    if is_reused:
+        app.backend.mark_as_done(task_id, "earlier")
+    overtaken.apply(task_id=task_id, throw=True)
+    assert app.backend.get_task_meta(task_id, cache=False)["result"] == "retried"
 
 
 def test_a_settled_chord_gets_each_outcome_from_the_parts_in_redis():
