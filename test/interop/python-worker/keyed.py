@@ -11,7 +11,7 @@ from decimal import Decimal
 from celery import chain, chord
 from celery.result import AsyncResult
 from celery.utils.log import get_task_logger
-from shop import FOLDER, app
+from shop import FOLDER, SETUP, app
 
 UNIQUE = {"unique": {"key": "name", "for": 0}}
 
@@ -111,7 +111,11 @@ def find_project(job):
     return (FOLDER / f"{job}.row").read_text()
 
 
-IN_ORDER = {"max": 1, "ordered": True, "name": "project"}
+IN_ORDER = {
+    "max": 1,
+    "ordered": not SETUP["broker"].startswith("amqp"),
+    "name": "project",
+}
 
 
 @app.task(
