@@ -46,7 +46,7 @@ const fromSource = {
   followers: 'followers/main.ts',
   growth: 'growth/main.ts',
   compute: 'compute/overhead.ts',
-  'python-tasks': 'python/beside_prefork.py',
+  'python-tasks': 'python/tasks/main.py',
   'label-encoding': 'python/label_encoding.py',
 }
 const [name = '', ...args] = process.argv.slice(2)
@@ -81,7 +81,7 @@ const vhost =
     : openVhost(services.TEST_AMQP_URL, 'bench')
 const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null
 if (['predict', 'overload', 'compare'].includes(name)) prepareLoad()
-const peers = name === 'predict' ? preparePeers() : name === 'chain' ? prepareChainPeers() : {}
+const peers = { predict: preparePeers, chain: prepareChainPeers, 'python-tasks': prepareTaskPeers }[name]?.()
 const program =
   name in fromSource
     ? ['--import', 'tsx', sourceOf(name)]
@@ -157,6 +157,11 @@ function prepareChainPeers() {
     BENCH_PEER_PYTHON: ensureSideEnvironment('bench-chain', [requirements]),
     ...(needsTemporal && { BENCH_TEMPORAL: join(ensureCondaPackages('temporal'), 'temporal') }),
   }
+}
+
+function prepareTaskPeers() {
+  const requirements = join(root, 'test', 'bench', 'python', 'tasks', 'requirements.txt')
+  return { BENCH_PEER_PYTHON: ensureSideEnvironment('bench-tasks', [requirements]) }
 }
 
 /** FastAPI and Celery with scikit-learn. */

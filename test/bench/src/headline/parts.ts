@@ -51,15 +51,16 @@ const tasks: Part = {
 
 const pythonTasks = (broker: 'RabbitMQ' | 'Redis'): Part => ({
   program: 'python-tasks',
-  options: { broker: broker.toLowerCase(), calls: 10_000, trips: 500, delayed: 0, rounds: 3 },
+  options: { broker: broker.toLowerCase(), only: 'nothing,defaults', trips: 500, rounds: 3 },
   quick: { calls: 400, trips: 20 },
   readRows(lines) {
-    const compare = (workload: string, better: Row['better'], name: string): Row => ({
+    const findLine = (figure: string) => ({ figure, case: figure === 'calls_per_s' ? 'nothing' : 'defaults' })
+    const compare = (workload: string, better: Row['better'], figure: string): Row => ({
       workload,
       peer: 'Celery, prefork',
       better,
-      ours: readRounds(lines, { figure: name }, 'celeriac_rounds'),
-      theirs: readRounds(lines, { figure: name }, 'prefork_rounds'),
+      ours: readRounds(lines, findLine(figure), 'celeriac_rounds'),
+      theirs: readRounds(lines, findLine(figure), 'prefork_rounds'),
     })
     return [
       compare(`Python calls/s on ${broker}, two children`, 'higher', 'calls_per_s'),
