@@ -3,6 +3,7 @@ import { constants } from 'node:os'
 import { maxFrameBytes } from '@celeriac/python-pool'
 import {
   isUnread,
+  type AheadCall,
   type Child,
   type ChildListener,
   type Job,
@@ -11,7 +12,9 @@ import {
 } from '@celeriac/queue/worker'
 import { farewellMs, type CeleryParent } from './celery-parent.ts'
 import type { CelerySettler } from './celery-settler.ts'
-import { childFrameSchema, readFrames, writeFrame } from './frames.ts'
+import { ChildInbox } from './child-inbox.ts'
+import { encodeCall, readEnd, readFrames } from './frames.ts'
+import type { SendAhead } from './send-ahead.ts'
 import { endAfterRevocation, StartedCall } from './started-call.ts'
 
 /** As in billiard, a child that must end gets SIGTERM, and SIGKILL after this time. */
@@ -23,10 +26,20 @@ const lastFrameMs = 200
 export class CeleryChild implements Child {
   pid = 0
   wasSlow = false
+  /** How many calls it has ended. */
+  ends = 0
+  /** The calls that follow the running one. */
+  readonly ahead: { readonly call: AheadCall; readonly ticket: number }[] = []
   readonly #settler: CelerySettler
+  readonly #sender: SendAhead
   readonly #forked: Promise<unknown>
   #socket: Socket | undefined
+  #inbox: ChildInbox | undefined
   #running: StartedCall | undefined
+  #ticket: number | undefined
+  #beganAt = 0
+  /** Its call has turned out to be long, or it is being ended. */
+  #takesNoMore = false
   /** Its call was killed or terminated, so the programs that it has started must end with it. */
   #isInterrupted = false
   #fault: string | undefined
@@ -35,6 +48,7 @@ export class CeleryChild implements Child {
   constructor(
     parent: CeleryParent,
     settler: CelerySettler,
+    sender: SendAhead,
     readyWithinS: number | null,
     pool: ChildListener,
   ) {
@@ -51,11 +65,17 @@ export class CeleryChild implements Child {
       else if (own !== undefined) tell(own)
     }
     const onFrame = (given: unknown): void => {
-      const frame = childFrameSchema.parse(given)
+      const frame = readEnd(given)
       if (this.#running === undefined) throw new TypeError('an end without a call')
+      sender.noteEnded(this.#running.job.task.name, performance.now() - this.#beganAt)
+      this.ends += 1
+      this.#takesNoMore = !sender.children.has(this)
       end(frame.end, frame.rss)
+      this.#startNext()
     }
-    const onConnected = (socket: Socket): void => {
+    const onConnected = (socket: Socket, ticketPipe: string): void => {
+      this.#inbox = new ChildInbox(socket, ticketPipe)
+      sender.children.add(this)
       this.#socket = socket.once('close', () => this.#killAfter(farewellMs))
       readFrames(socket, maxFrameBytes, onFrame, () => this.#fail("it wrote to the worker's connection"))
       void this.#forked.then(() => pool.onFrame({ kind: 'ready' }))
@@ -63,8 +83,10 @@ export class CeleryChild implements Child {
     const onExit = (detail: string): void => {
       if (this.#isInterrupted || this.#running !== undefined) this.#signal('SIGKILL', -this.pid)
       this.#hasExited = true
+      this.stall()
       const socket = this.#socket
       const tell = (): void => {
+        this.#close()
         end(undefined)
         void Promise.resolve(told).then(() => pool.onExit(this.#fault ?? detail))
       }
@@ -73,6 +95,7 @@ export class CeleryChild implements Child {
       socket.once('close', tell)
     }
     this.#settler = settler
+    this.#sender = sender
     this.#forked = parent.fork({ onConnected, onExit }).then((pid) => {
       this.pid = pid
       const check = (): void => {
@@ -87,13 +110,52 @@ export class CeleryChild implements Child {
   /** The frames of a TypeScript child mean nothing here. */
   send(): void {}
 
+  /** The task of the last call that it has got, unless no call should wait behind that one. */
+  get lastTask(): string | undefined {
+    if (this.#takesNoMore || this.#running === undefined) return undefined
+    return this.ahead.at(-1)?.call.name ?? this.#running.job.task.name
+  }
+
+  accepts(): boolean {
+    const { heir } = this.#sender
+    return heir === null ? this.ahead.length === 0 : heir === this
+  }
+
   run(job: Job, id: number): void {
-    if (this.#socket) writeFrame(this.#socket, { type: 'run', isUnread: isUnread(job.request) }, job.delivery)
+    if (this.#sender.heir !== this) {
+      this.#ticket = this.#send(job.delivery, isUnread(job.request))
+      this.#inbox?.flush()
+    }
     this.#running = new StartedCall(job, id)
+    this.#beganAt = performance.now()
+  }
+
+  sendAhead(call: AheadCall): boolean {
+    try {
+      this.ahead.push({ call, ticket: this.#send(call.delivery, call.isUnread) })
+      return true
+    } catch {
+      // Its headers do not fit into a frame, which `run` will report.
+      return false
+    }
+  }
+
+  /** Gives back the calls that it has not started. If one stays, the running call has ended and its end is on the way. */
+  takeBack(): boolean {
+    if (this.ahead.length === 0) return false
+    const recalled = this.#inbox?.recall(this.#ticket)
+    const first = this.ahead.findIndex(({ ticket }) => recalled?.has(ticket))
+    if (first !== -1) this.#giveBack(first)
+    return this.ahead.length > 0
+  }
+
+  stall(): void {
+    this.#takesNoMore = true
+    this.takeBack()
   }
 
   abort(limitS: number | undefined): void {
-    if (this.#running === undefined) return
+    if (this.#running === undefined || this.takeBack()) return
     this.#signal('SIGUSR1')
     void this.#settler.report(this.#running.job.delivery, { reason: 'soft_time_limit', detail: limitS })
   }
@@ -101,13 +163,43 @@ export class CeleryChild implements Child {
   /** A child without a call ends by itself when its connection is closed. */
   kill(reason?: KillReason): void {
     const call = this.#running
-    this.#socket?.end()
+    this.#close()
     if (call === undefined) return this.#killAfter(this.#socket ? farewellMs : 0)
     this.#isInterrupted = true
     if (reason === 'terminated')
       return call.terminate(this.#settler, this.pid, (signal) => this.#interrupt(signal))
     this.#signal('SIGTERM', -this.pid)
     this.#killAfter(graceMs)
+  }
+
+  #send(delivery: Job['delivery'], isBodyUnread: boolean): number {
+    const encode = (ticket: number): Buffer => encodeCall({ type: 'run', ticket, isUnread: isBodyUnread }, delivery)
+    return this.#inbox?.add(encode) ?? 0
+  }
+
+  /** The child goes on with this call by itself, so the worker only has to note its start. */
+  #startNext(): void {
+    const next = this.ahead.shift()
+    if (next === undefined) return
+    this.#inbox?.flush()
+    this.#ticket = next.ticket
+    this.#sender.heir = this
+    try {
+      next.call.start()
+    } finally {
+      this.#sender.heir = null
+    }
+  }
+
+  #giveBack(from: number): void {
+    for (const { call } of this.ahead.splice(from).toReversed()) call.giveBack()
+  }
+
+  #close(): void {
+    this.#sender.children.delete(this)
+    this.stall()
+    this.#giveBack(0)
+    this.#inbox?.close()
   }
 
   /** As in Celery, the task has as long as it needs to clean up. Only it knows the meaning of SIGUSR1. */

@@ -10,7 +10,7 @@ import { spawnPython, type CeleryCommand } from './spawn-python.ts'
 
 interface ForkListener {
   /** The child is ready for calls. The socket is paused. */
-  onConnected(socket: Socket): void
+  onConnected(socket: Socket, ticketPipe: string): void
   onExit(detail: string): void
 }
 
@@ -43,7 +43,7 @@ export class CeleryParent {
         if (hello.role === 'parent') return parent.#listen(socket, logger)
         if (hello.role === 'stdout') return parent.onOutputConnection(socket)
         const child = parent.#children.get(hello.child_id)
-        return child === undefined ? void socket.destroy() : child.onConnected(socket)
+        return child === undefined ? void socket.destroy() : child.onConnected(socket, `${server.path}.${hello.pid}`)
       },
     })
     const parent: CeleryParent = new CeleryParent(command, server)

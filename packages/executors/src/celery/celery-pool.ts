@@ -6,6 +6,7 @@ import { CeleryChild } from './celery-child.ts'
 import type { CeleryParent } from './celery-parent.ts'
 import type { CelerySettler } from './celery-settler.ts'
 import type { Manifest } from './manifest.ts'
+import { SendAhead } from './send-ahead.ts'
 import { UnforkedPool } from './unforked-pool.ts'
 
 /** Gives the pool that the application has chosen. As in Celery, `worker_ready` follows its start, and precedes the first call. */
@@ -14,12 +15,13 @@ export function createPool(
   settler: CelerySettler,
   manifest: Manifest,
   logger: Logger,
-): TaskPool {
+): TaskPool & { readonly sender: SendAhead | undefined } {
+  const sender = new SendAhead(manifest.max_tasks)
   const pool: TaskPool =
     manifest.pool === 'prefork'
       ? new ChildPool({
           isolation: 'process',
-          spawn: (listener) => new CeleryChild(parent, settler, manifest.start_timeout, listener),
+          spawn: (listener) => new CeleryChild(parent, settler, sender, manifest.start_timeout, listener),
           modules: [],
           maxTasksPerChild: manifest.max_tasks,
           maxMemoryBytes: manifest.max_kib && manifest.max_kib * 1_024,
@@ -34,6 +36,7 @@ export function createPool(
   }
   return {
     isolation: 'process',
+    sender: manifest.pool === 'prefork' ? sender : undefined,
     get children() {
       return pool.children
     },

@@ -68,7 +68,8 @@ export async function describeCeleryTasks(
   const names = [...tasks.keys()].toSorted()
   const settler = new CelerySettler(parent, manifest, logger)
   const asyncPool = new AsyncPool(parent, settler, manifest, logger)
-  const pool = joinPools(createPool(parent, settler, manifest, logger), asyncPool, manifest)
+  const ordinaryPool = createPool(parent, settler, manifest, logger)
+  const pool = joinPools(ordinaryPool, asyncPool, manifest)
   // Nothing can start any more, so the calls that wait for a child go back to their queue.
   void parent.ended.then(() => pool.stop())
   const restartPool = async (given: object): Promise<JsonValue> => {
@@ -103,6 +104,7 @@ export async function describeCeleryTasks(
       isolation: 'process',
       pools: [pool],
       createExtraSlots: planAsyncSlots(manifest, limits),
+      aheadSender: ordinaryPool.sender,
       countsCrashes: true,
       prefetchMultiplier: manifest.prefetch_multiplier || 1_000, // Celery's 0 means no limit.
       prefetches: delivery.prefetches,

@@ -2,7 +2,8 @@
  * The frames between the worker and the Python processes of a Celery application, in the runner protocol's format.
  * - The parent begins with an `answer` that holds the manifest, or with `refused`. It then answers `start`, `fork`, `ready`, `report`, `signal`, `control` and `fire` in their order,
  *   and says `exited` when a child has gone.
- * - A child connects when it is ready, and answers each `run` with an `end`. It exits when the connection is closed.
+ * - A child connects when it is ready. It answers each `run` whose ticket it gets from its `ChildInbox` with an `end`, or with `done` for a plain success.
+ *   It exits when the inbox is closed.
  * - With another pool than prefork, the parent connects a second time after `worker_ready`. There it takes many `run`s at once, and `kill` and `grow` with gevent.
  *   It answers each call with an `end` or with `lost`, which name its `job`.
  * - The body of a message follows its frame as raw bytes.
@@ -13,7 +14,7 @@ import { crashesHeader, rescuesHeader, returnsHeader } from '@celeriac/celery'
 import { callLogSchema } from '@celeriac/contracts/task-messages'
 import type { Delivery, JsonObject } from '@celeriac/core'
 import { encodeFrame, FrameDecoder } from '@celeriac/python-pool'
-import { returnsOf, settledOutcomes } from '@celeriac/queue/worker'
+import { returnsOf, settledOutcomes, type JobEnd, type SettledEnd } from '@celeriac/queue/worker'
 import { z } from 'zod'
 import { keyedEndSchema } from './keyed-end.ts'
 
@@ -30,12 +31,35 @@ export const endSchema = z.object({
   keyed: keyedEndSchema.optional(),
 })
 
-export const childFrameSchema = z.object({ type: z.literal('end'), end: endSchema, rss: z.number() })
-
-export const unforkedFrameSchema = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('end'), job: z.int(), end: endSchema }),
-  z.object({ type: z.literal('lost'), job: z.int(), detail: z.string() }),
+const callEndSchema = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('end'), end: endSchema, job: z.int(), rss: z.number() }),
+  z.object({ type: z.literal('done'), runtime: z.number(), job: z.int(), rss: z.number() }),
 ])
+
+const lostSchema = z.object({ type: z.literal('lost'), job: z.int(), detail: z.string() })
+
+/** Most calls succeed and return nothing. Their frame is `done`, which has only numbers. */
+export function readEnd(given: unknown): { readonly end: SettledEnd; readonly job: number; readonly rss: number } {
+  const frame = callEndSchema.parse(given)
+  if (frame.type === 'end') return frame
+  const [{ runtime, job, rss }, result] = [frame, 'None']
+  const end: SettledEnd = {
+    kind: 'settled',
+    outcome: 'succeeded',
+    acknowledgement: 'ack',
+    reason: null,
+    events: [['task-succeeded', { result, runtime }]],
+    shown: { result },
+  }
+  return { end, job, rss }
+}
+
+/** Reads the answer of a process that runs many calls at once. */
+export function readJobEnd(given: unknown): { readonly end: JobEnd; readonly job: number } {
+  if ((given as JsonObject | null)?.['type'] !== 'lost') return readEnd(given)
+  const { job, detail } = lostSchema.parse(given)
+  return { job, end: { kind: 'lost', detail } }
+}
 
 export const parentFrameSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('refused'), problems: z.array(z.string()) }),
@@ -65,9 +89,18 @@ export function readFrames(
 
 /** @throws AppError if the headers do not fit into a frame; nothing is written then */
 export function writeFrame(socket: Socket, frame: object, delivery?: Delivery): void {
-  if (delivery === undefined) return void socket.write(encodeFrame(frame))
-  const head = encodeFrame({ ...frame, message: describeMessage(delivery), raw_bytes: delivery.body.length })
-  socket.write(Buffer.concat([head, delivery.body]))
+  socket.write(delivery === undefined ? encodeFrame(frame) : encodeCall(frame, delivery))
+}
+
+const typeTag = Buffer.from('"__type__"')
+
+/** @throws AppError if the headers do not fit into a frame */
+export function encodeCall(frame: object, delivery: Delivery): Buffer {
+  const fields = Object.assign({ message: describeMessage(delivery), raw_bytes: delivery.body.length }, frame)
+  const head = encodeFrame(fields)
+  // Python looks for kombu's tagged values only if it is told to.
+  const marked = head.includes(typeTag) ? encodeFrame({ ...fields, hasTypes: true }) : head
+  return Buffer.concat([marked, delivery.body])
 }
 
 /** `self.retry` would copy these counts to the next attempt. */

@@ -12,7 +12,7 @@ import {
 import type { Logger } from '@celeriac/runtime'
 import type { CeleryParent } from './celery-parent.ts'
 import type { CelerySettler } from './celery-settler.ts'
-import { readFrames, unforkedFrameSchema, writeFrame } from './frames.ts'
+import { readFrames, readJobEnd, writeFrame } from './frames.ts'
 import type { Manifest } from './manifest.ts'
 import { endAfterRevocation, StartedCall } from './started-call.ts'
 
@@ -92,8 +92,8 @@ export class UnforkedPool implements TaskPool {
   #listen(socket: Socket): void {
     this.#socket = socket
     const onFrame = (given: unknown): void => {
-      const frame = unforkedFrameSchema.parse(given)
-      this.#end(frame.job, frame.type === 'end' ? frame.end : { kind: 'lost', detail: frame.detail })
+      const { job, end } = readJobEnd(given)
+      this.#end(job, end)
       this.#startWaiting()
     }
     readFrames(socket, maxFrameBytes, onFrame, (err) => {

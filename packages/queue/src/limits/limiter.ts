@@ -86,6 +86,11 @@ export class Limiter {
     return [...this.#feeds.values()].reduce((sum, feed) => sum + (feed.wantsSlot ? feed.waiting : 0), 0)
   }
 
+  get wantsSlot(): boolean {
+    for (const feed of this.#feeds.values()) if (feed.wantsSlot) return true
+    return false
+  }
+
   get leaseDeps(): RunDeps {
     return this.#deps
   }

@@ -19,7 +19,7 @@ from billiard.compat import mem_rss
 from celery.concurrency.prefork import process_destructor, process_initializer
 
 from ..runtime.frames import Connection, encode
-from . import Frame
+from . import Frame, connect
 from .awaited_call import CLEANUP_S, AwaitedCall, current_call
 from .call_threads import CallThreads
 from .coroutines import use_event_loop
@@ -36,7 +36,7 @@ _COLLECT_AFTER = 10_000  # New objects. With more, garbage that holds large resp
 _STUCK_S = CLEANUP_S + 3
 
 
-def serve_coroutines(worker: Any, connect: Callable[[], Connection]) -> None:
+def serve_coroutines(worker: Any, setup: Frame, child_id: str) -> None:
     os.setpgid(0, 0)
     _tune_collector()
     events = EventLoop()
@@ -49,7 +49,7 @@ def serve_coroutines(worker: Any, connect: Callable[[], Connection]) -> None:
         signal.signal(number, lambda *_: None)
     exit_code = 1
     try:
-        AsyncChild(worker, events, connect()).serve()
+        AsyncChild(worker, events, connect(setup, role="control", child_id=child_id)).serve()
         exit_code = 0
     except BaseException:
         logger.exception("A child of the pool failed")

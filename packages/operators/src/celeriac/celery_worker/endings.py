@@ -11,9 +11,14 @@ from ..history.display import CallDisplay
 from ..history.find_secrets import Call
 from ..history.policies import Policies
 from ..history.records import cut_middle, logger
+from ..runtime.frames import VERSION, encode
 from . import Frame
 from .call_output import CallLog
 from .keyed_calls import KeyedCall
+
+_NOTHING = {"result": "None"}
+# The encoder of the standard library would cost a tenth of such a call.
+_DONE = b'{"v":%d,"type":"done","runtime":%%.9f,"job":%%d,"rss":%%d}' % VERSION
 
 
 def unwrap_error(info: Any) -> Any:
@@ -131,6 +136,17 @@ class Ending:
         cause = (error.exc or error) if isinstance(error, Retry) else error
         is_own = self._reason is not None
         return {**shown, **display.describe_failure(cause, None if is_own else self.error.traceback, is_own=is_own)}
+
+
+def encode_end(end: Frame, *, job: int = 0, rss: int = 0) -> bytes:
+    """A call that has succeeded and returned nothing needs only its runtime."""
+    is_plain = end["outcome"] == "succeeded" and end["acknowledgement"] == "ack" and end["shown"] == _NOTHING
+    if is_plain and "log" not in end and "keyed" not in end and len(end["events"]) == 1:
+        kind, fields = end["events"][0]
+        if kind == "task-succeeded" and fields.keys() == {"result", "runtime"}:
+            body = _DONE % (fields["runtime"], job, rss)
+            return len(body).to_bytes(4) + body
+    return encode("end", end=end, job=job, rss=rss)
 
 
 def _to_json(value: object) -> object:

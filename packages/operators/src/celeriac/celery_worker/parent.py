@@ -185,7 +185,7 @@ class Parent:
             for descriptor in self._wakeup:
                 os.close(descriptor)
             serve = serve_coroutines if frame.get("isAsync") else serve_calls
-            serve(self._worker, lambda: connect(self._setup, role="control", child_id=frame["child_id"]))
+            serve(self._worker, self._setup, frame["child_id"])
 
         # billiard runs the hooks by which kombu and Celery drop inherited connections.
         # It is no daemon, so that a task can start a process pool.

@@ -31,6 +31,7 @@ from .shared_outcomes import answer_call
 
 logger = logging.getLogger("celery.worker.strategy")
 
+_IMMUTABLE = frozenset((str, int, float, bool, type(None)))
 # Each thread and greenlet has its own value, so calls that run side by side never share an ending.
 _current: ContextVar[Ending | None] = ContextVar("ending", default=None)
 
@@ -71,6 +72,8 @@ class InPlacePool:
         ending = _current.get()
         assert ending is not None
         options["accept_callback"](os.getpid(), time.monotonic())
+        if target is trace.fast_trace_task or target is trace.trace_task_ret:
+            args = _reuse_payload(args, ending.request.message)
         try:
             self.is_tracing = True
             try:
@@ -95,6 +98,17 @@ class InPlacePool:
 
     def terminate_job(self, *_: object) -> None:
         """Node.js interrupts the call."""
+
+
+def _reuse_payload(traced: tuple[Any, ...], message: Message) -> tuple[Any, ...]:
+    """Spares the tracer a second decoding, unless the task could change values that the history must mask."""
+    name, task_id, request, body, *_ = traced
+    if body is not message.body:
+        return traced
+    args, kwargs, embed = message.payload
+    if not _IMMUTABLE.issuperset(map(type, (*args, *kwargs.values(), *(embed or {}).values()))):
+        return traced
+    return name, task_id, request, (args[:], kwargs.copy(), embed), None, None
 
 
 class _TimedOut(Exception):
@@ -129,9 +143,8 @@ def forget_revocations(ids: Iterable[str]) -> Iterator[None]:
 
 def _restore_types(fields: Frame) -> Frame:
     """On Redis, kombu writes a UUID, date or decimal in a header or property as a tagged object."""
-    text = json.dumps(fields)
     try:
-        return loads(text) if "__type__" in text else fields  # type: ignore[no-untyped-call]
+        return loads(json.dumps(fields))  # type: ignore[no-untyped-call, no-any-return]
     except Exception:
         logger.exception("A header has a tagged value that cannot be read, so all are left as they came")
         return fields
@@ -143,6 +156,7 @@ class Requests:
         self._worker = worker
         self._accept = prepare_accept_content(worker.app.conf.accept_content)  # type: ignore[no-untyped-call]
         self._is_on_redis = worker.app.connection_for_read().transport.driver_type == "redis"
+        self._uses_utc = worker.app.uses_utc_timezone()
         self._classes: dict[str, Any] = {}
         self._events = worker.consumer.event_dispatcher = ConsumerEvents(worker.hostname)
 
@@ -172,7 +186,7 @@ class Requests:
     def _open(self, frame: Frame) -> Delivered:
         ending = Ending(self._worker.celeriac_policies, is_unread=frame.get("isUnread", False))
         ending.time_limit = frame.get("timeLimit")
-        fields = _restore_types(frame["message"]) if self._is_on_redis else frame["message"]
+        fields = _restore_types(frame["message"]) if self._is_on_redis and frame.get("hasTypes") else frame["message"]
         message = Delivered(frame["raw"], **fields, accept=self._accept)  # type: ignore[no-untyped-call]
         message.ending = ending
         if NOTE_HEADER in message.headers:
@@ -217,7 +231,7 @@ class Requests:
                 convert = hybrid_to_proto2 if "args" in message.payload else proto1_to_proto2
                 body, headers, decoded, utc = convert(message, message.payload)
             else:
-                body, headers, decoded, utc = message.body, message.headers, False, app.uses_utc_timezone()
+                body, headers, decoded, utc = message.body, message.headers, False, self._uses_utc
             return self._find_class(name, app.tasks[name])(
                 message,
                 on_ack=message.ack_log_error,

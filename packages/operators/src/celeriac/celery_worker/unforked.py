@@ -11,6 +11,7 @@ from celery.exceptions import WorkerShutdown, WorkerTerminate
 
 from ..runtime.frames import Connection, encode
 from . import Frame
+from .endings import encode_end
 from .requests import Requests
 
 logger = logging.getLogger("celery.worker")
@@ -51,7 +52,7 @@ class UnforkedCalls:
         try:
             self._running[job] = _find_greenlet() if self._worker.pool.is_green else None
             try:
-                answer = encode("end", job=job, end=self._requests.run(frame))
+                answer = encode_end(self._requests.run(frame), job=job)
             finally:
                 del self._running[job]
         except BaseException as error:

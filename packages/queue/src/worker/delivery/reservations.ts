@@ -79,6 +79,21 @@ export class Reservations<Task extends ReceivedTask, End> {
     return null
   }
 
+  /** Gives the task that `next` would take, if no queue has been passed over. */
+  peek(): Task | undefined {
+    if (this.reserved === 0 || this.#passed.size > 0) return undefined
+    while (this.#nextInLine < this.#line.length && this.#line[this.#nextInLine]?.state !== 'reserved')
+      this.#line[this.#nextInLine++] = undefined
+    return this.#line[this.#nextInLine]
+  }
+
+  /** Puts a task that has not started back at the head of the line. */
+  restore(task: Task): void {
+    task.state = 'reserved'
+    this.reserved += 1
+    this.#line.splice(this.#nextInLine, 0, task)
+  }
+
   /** The task waits no longer, neither for a slot nor for its time. */
   withdraw(task: Task): void {
     task.cancelTimer?.()

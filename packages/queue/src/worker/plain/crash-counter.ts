@@ -60,6 +60,11 @@ export class CrashCounter {
     this.#deps = deps
   }
 
+  /** A suspect runs, or waits for the other tasks to end. */
+  get hasSuspect(): boolean {
+    return this.#alone !== null
+  }
+
   /** Tells whether a return of this message counts as a crash. The limit store counts those of its own calls. */
   counts(delivery: Delivery): boolean {
     if (StoredCall.of(delivery) !== undefined) return false

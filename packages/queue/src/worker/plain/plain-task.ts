@@ -46,6 +46,10 @@ export class PlainTask extends ReceivedTask {
   isParked = false
   /** Its outcome comes from another run, and may repeat secrets that its own arguments do not hold. */
   hasPrivateOutcome = false
+  /** It was sent ahead, and its child has begun it. */
+  isAhead = false
+  /** A revocation has asked for its end, perhaps before its pool had it. */
+  isTerminated = false
   /** It was ended because the broker has taken its message back, so it needs no copy. */
   isCancelled = false
   /** A delayed copy was sent in its place. That copy can arrive before the broker has confirmed it. */
@@ -77,6 +81,7 @@ export class PlainTask extends ReceivedTask {
   }
 
   terminate(): void {
+    this.isTerminated = true
     this.running?.kill('terminated')
   }
 

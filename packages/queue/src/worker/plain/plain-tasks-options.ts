@@ -1,4 +1,4 @@
-import type { TaskPool } from '../pool/task-pool.ts'
+import type { AheadSender, TaskPool } from '../pool/task-pool.ts'
 import type { ScaleRange } from './waiting/autoscaler.ts'
 import type { ExtraSlots, ExtraSlotsHost } from './waiting/extra-slots.ts'
 import type { QuarantineOptions } from './quarantine.ts'
@@ -25,6 +25,8 @@ export interface PlainTasksOptions {
   readonly queueConcurrency?: Readonly<Record<string, number>>
   /** @default none */
   readonly createExtraSlots?: ((host: ExtraSlotsHost) => ExtraSlots) | undefined
+  /** Takes short calls while all slots are busy. @default none */
+  readonly aheadSender?: AheadSender | undefined
   /** @default a fixed number of slots */
   readonly autoscale?: ScaleRange
   /** Deliveries held per slot and queue. @default 4 */

@@ -1,4 +1,4 @@
-import { decodeTaskCall, type TaskCall } from '@celeriac/celery'
+import { decodeTaskCall, hasNone, type TaskCall } from '@celeriac/celery'
 import type { AppError, Delivery, Instant, JsonObject } from '@celeriac/core'
 import type { Loop } from '@celeriac/runtime'
 import { Destinations } from '../../destinations.ts'
@@ -25,6 +25,7 @@ import type { TaskPool } from '../pool/task-pool.ts'
 import { WorkerPools } from '../pool/worker-pools.ts'
 import { Autoscaler } from './waiting/autoscaler.ts'
 import { withBuiltIns } from './app/built-in-tasks.ts'
+import { sendAhead, type AheadHost } from './waiting/calls-ahead.ts'
 import { DelayedReturn } from './waiting/delayed-return.ts'
 import { HeldTasks } from './waiting/held-tasks.ts'
 import type { PlainTaskMetrics, TaskMeters } from './metrics.ts'
@@ -66,7 +67,7 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
  *   or answered when the task has ended here or the result backend knows its end.
  */
 export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
-  readonly held = new HeldTasks(this.options.worker)
+  readonly held = new HeldTasks(this.options.worker, () => this.options.aheadSender?.recall())
   readonly revocations = new StoredRevocations(this.options, () =>
     this.revoke(
       ({ id, deliveries }) => this.options.revoked.findCovering(id, deliveries) !== undefined,
@@ -350,7 +351,39 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     else this.#admit(received)
   }
 
+  protected override fillAnySlot(): boolean {
+    if (super.fillAnySlot()) return true
+    const { aheadSender, queueConcurrency = {} } = this.options
+    // A slot that passes from call to call is never free, so others must have no claim on it.
+    if (aheadSender && !this.limiter?.wantsSlot && !this.#crashes?.hasSuspect && hasNone(queueConcurrency))
+      sendAhead(aheadSender, this.#aheadHost)
+    return false
+  }
+
+  readonly #aheadHost: AheadHost = {
+    held: this.held,
+    isClear: (received) => {
+      const { call, task } = received
+      return (
+        received.limited === null &&
+        received.returns === 0 &&
+        call.expires === null &&
+        call.headers[resentHeader] !== true &&
+        !isNewRetry(received) &&
+        !this.revocations.needsLookUp(received) &&
+        task.accepts?.(call.args, call.kwargs, call.headers) !== false
+      )
+    },
+    start: (received) => {
+      received.isAhead = true
+      this.occupy(received)
+      if (received.isTerminated) received.terminate()
+    },
+    pump: () => this.pump(),
+  }
+
   protected execute(received: PlainTask): void | Promise<void> {
+    if (received.isAhead) return this.#run(received, this.#pools.find(received.task))
     const { limited, call, deliveries } = received
     // A call from the limit store was checked when it was claimed.
     const hasExpired =

@@ -50,6 +50,7 @@ interface Assignment {
   killed: JobEnd | null
 }
 
+const accepts = ({ child }: Slot): boolean => child.accepts?.() !== false
 const handedBack: JobEnd = { kind: 'killed', reason: 'handed_back' }
 /** Python names a signal with its number, and its children do not ignore SIGTERM. */
 const stopSignals = /^signal (SIGKILL|9 |15 )/
@@ -109,6 +110,7 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
     const end = new Promise<JobEnd>((resolve) => (settle = resolve))
     const assignment: Assignment = { id: ++this.#jobs, job, settle, slot: null, killed: null }
     const withdraw = this.acquire({
+      accepts,
       onChild: (slot) => this.#assign(slot, assignment),
       onUnavailable: () => settle(handedBack),
     })
@@ -125,7 +127,8 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
         assignment.killed ??= { kind: 'killed', reason }
         withdraw()
         if (assignment.slot === null) settle(assignment.killed)
-        else if (assignment.slot.assignment === assignment) assignment.slot.kill(reason)
+        else if (assignment.slot.assignment === assignment && assignment.slot.child.takeBack?.() !== true)
+          assignment.slot.kill(reason)
       },
     }
   }
@@ -160,7 +163,7 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
   }
 
   protected override onIdle(slot: Slot): void {
-    if (slot.state === 'dead' || this.#hasSpare) return this.remove(slot)
+    if (slot.state === 'dead' || (this.#hasSpare && slot.child.takeBack?.() !== true)) return this.remove(slot)
     slot.state = 'idle'
     super.onIdle(slot)
   }
@@ -224,7 +227,7 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
         { task, held_bytes: rssBytes },
         'a child of the pool holds too much memory and is replaced',
       )
-    if (isUsedUp || isTooLarge) this.remove(slot)
+    if ((isUsedUp || isTooLarge) && slot.child.takeBack?.() !== true) this.remove(slot)
     else this.onIdle(slot)
   }
 

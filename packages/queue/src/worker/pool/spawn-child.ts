@@ -15,9 +15,13 @@ export interface Child {
   send(frame: string): void
   /** At once, whatever it does. */
   kill(reason?: KillReason): void
-  /** A Python child has these two in place of frames. */
+  /** A Python child has these in place of frames. */
   run?(job: Job, id: number): void
   abort?(limitS: number | undefined): void
+  /** False if it has calls that were sent ahead, and the job at hand is not the next of them. */
+  accepts?(): boolean
+  /** Gives back the calls that were sent ahead. True if it has started one, so that its job has ended and it must live. */
+  takeBack?(): boolean
 }
 
 export interface ChildListener {

@@ -55,6 +55,24 @@ export interface RunningJob {
   kill(reason: KillReason): void
 }
 
+/** A call that waits behind another in a busy child. It is neither started nor acknowledged yet. */
+export interface AheadCall {
+  readonly name: string
+  readonly delivery: Delivery
+  readonly isUnread: boolean
+  /** The child begins it. This leads to the pool's `run` at once. */
+  start(): void
+  /** The child will never begin it. */
+  giveBack(): void
+}
+
+export interface AheadSender {
+  /** False if no child will be free soon. */
+  send(call: AheadCall): boolean
+  /** Gives back at once every call that no child has begun. */
+  recall(): void
+}
+
 /** Runs handlers, as many at a time as the caller starts. @internal */
 export interface TaskPool {
   readonly isolation: 'inline' | 'thread' | 'process'

@@ -38,10 +38,18 @@ const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: Tas
 /** The plain tasks that a node holds. Different calls may share an id, and each of them runs. */
 export class HeldTasks extends Reservations<PlainTask, EndedCall> {
   readonly #worker: string
+  readonly #recall: () => void
 
-  constructor(worker: string) {
+  constructor(worker: string, recall: () => void = () => {}) {
     super(rememberedEnds)
     this.#worker = worker
+    this.#recall = recall
+  }
+
+  /** Calls that were sent ahead come back first, so that whoever revokes, returns or lists tasks finds them waiting. */
+  override all(state?: PlainTask['state']): readonly PlainTask[] {
+    this.#recall()
+    return super.all(state)
   }
 
   /** Tells whether the delivery repeats a task that is here or has ended here. If so, it is taken care of. */

@@ -1,0 +1,61 @@
+import type { AheadCall, AheadSender } from '@celeriac/queue/worker'
+import type { CeleryChild } from './celery-child.ts'
+import { mostTickets } from './child-inbox.ts'
+
+/** A task is short if its recent calls took less than this on average. Longer ones would gain under a tenth. */
+const shortMs = 2
+/** A child that has ended no call between two looks has met a long one. */
+const lookMs = 5
+const mostAhead = mostTickets / 2
+/** A large call that is taken back was copied in vain. */
+const largestBytes = 262_144
+
+/** Gives short calls to busy children, so that none idles while Node.js settles its last call and sends the next. */
+export class SendAhead implements AheadSender {
+  readonly children = new Set<CeleryChild>()
+  /** The child whose next call is being started. No other may take that call. */
+  heir: CeleryChild | null = null
+  readonly #usualMs = new Map<string, number>()
+  readonly #maxTasks: number
+  readonly #seenEnds = new WeakMap<CeleryChild, number>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(maxTasksPerChild: number | null) {
+    this.#maxTasks = maxTasksPerChild ?? Infinity
+  }
+
+  noteEnded(name: string, durationMs: number): void {
+    const usualMs = this.#usualMs.get(name) ?? durationMs
+    this.#usualMs.set(name, 0.9 * usualMs + 0.1 * durationMs)
+  }
+
+  send(call: AheadCall): boolean {
+    let chosen: CeleryChild | undefined
+    for (const child of this.children)
+      if (child.ahead.length < (chosen?.ahead.length ?? mostAhead) && this.#isQuick(child)) chosen = child
+    if (chosen === undefined || call.delivery.body.length > largestBytes) return false
+    this.#timer ??= setInterval(() => this.#look(), lookMs).unref()
+    return chosen.sendAhead(call)
+  }
+
+  recall(): void {
+    for (const child of this.children) child.takeBack()
+  }
+
+  /** A call is sent only behind short ones, and only if the child will live to run it. */
+  #isQuick({ lastTask, ends, ahead }: CeleryChild): boolean {
+    if (lastTask === undefined || ends + ahead.length + 2 > this.#maxTasks) return false
+    return (this.#usualMs.get(lastTask) ?? Infinity) < shortMs
+  }
+
+  #look(): void {
+    const waiting = [...this.children].filter(({ ahead }) => ahead.length > 0)
+    for (const child of waiting) {
+      if (this.#seenEnds.get(child) === child.ends) child.stall()
+      this.#seenEnds.set(child, child.ends)
+    }
+    if (waiting.length > 0) return
+    clearInterval(this.#timer)
+    this.#timer = undefined
+  }
+}
