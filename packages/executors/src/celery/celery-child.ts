@@ -37,7 +37,6 @@ export class CeleryChild implements Child {
   #inbox: ChildInbox | undefined
   #running: StartedCall | undefined
   #ticket: number | undefined
-  #beganAt = 0
   /** Its call has turned out to be long, or it is being ended. */
   #takesNoMore = false
   /** Its call was killed or terminated, so the programs that it has started must end with it. */
@@ -67,7 +66,7 @@ export class CeleryChild implements Child {
     const onFrame = (given: unknown): void => {
       const frame = readEnd(given)
       if (this.#running === undefined) throw new TypeError('an end without a call')
-      sender.noteEnded(this.#running.job.task.name, performance.now() - this.#beganAt)
+      sender.noteEnded(this.#running.job.task.name, frame.end)
       this.ends += 1
       this.#takesNoMore = !sender.children.has(this)
       end(frame.end, frame.rss)
@@ -127,7 +126,6 @@ export class CeleryChild implements Child {
       this.#inbox?.flush()
     }
     this.#running = new StartedCall(job, id)
-    this.#beganAt = performance.now()
   }
 
   sendAhead(call: AheadCall): boolean {
@@ -173,7 +171,8 @@ export class CeleryChild implements Child {
   }
 
   #send(delivery: Job['delivery'], isBodyUnread: boolean): number {
-    const encode = (ticket: number): Buffer => encodeCall({ type: 'run', ticket, isUnread: isBodyUnread }, delivery)
+    const encode = (ticket: number): Buffer =>
+      encodeCall({ type: 'run', ticket, isUnread: isBodyUnread }, delivery)
     return this.#inbox?.add(encode) ?? 0
   }
 
@@ -181,7 +180,7 @@ export class CeleryChild implements Child {
   #startNext(): void {
     const next = this.ahead.shift()
     if (next === undefined) return
-    this.#inbox?.flush()
+    this.#inbox?.flushUpTo(next.ticket)
     this.#ticket = next.ticket
     this.#sender.heir = this
     try {

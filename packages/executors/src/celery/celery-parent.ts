@@ -43,7 +43,9 @@ export class CeleryParent {
         if (hello.role === 'parent') return parent.#listen(socket, logger)
         if (hello.role === 'stdout') return parent.onOutputConnection(socket)
         const child = parent.#children.get(hello.child_id)
-        return child === undefined ? void socket.destroy() : child.onConnected(socket, `${server.path}.${hello.pid}`)
+        return child === undefined
+          ? void socket.destroy()
+          : child.onConnected(socket, `${server.path}.${hello.pid}`)
       },
     })
     const parent: CeleryParent = new CeleryParent(command, server)

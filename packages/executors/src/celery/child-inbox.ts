@@ -43,6 +43,11 @@ export class ChildInbox {
     writeSync(this.#pipe, this.#tickets, 0, frames.length * ticketBytes)
   }
 
+  /** Makes sure that the call with this ticket has left, but lets later ones wait for company. */
+  flushUpTo(ticket: number): void {
+    if (this.#frames.length > 0 && this.#tickets.readUInt32BE(0) === ticket) this.flush()
+  }
+
   /** Takes back the tickets that the child has not read, except `kept`. It will never start their calls. */
   recall(kept: number | undefined): ReadonlySet<number> {
     this.flush()

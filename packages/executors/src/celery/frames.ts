@@ -39,7 +39,11 @@ const callEndSchema = z.discriminatedUnion('type', [
 const lostSchema = z.object({ type: z.literal('lost'), job: z.int(), detail: z.string() })
 
 /** Most calls succeed and return nothing. Their frame is `done`, which has only numbers. */
-export function readEnd(given: unknown): { readonly end: SettledEnd; readonly job: number; readonly rss: number } {
+export function readEnd(given: unknown): {
+  readonly end: SettledEnd
+  readonly job: number
+  readonly rss: number
+} {
   const frame = callEndSchema.parse(given)
   if (frame.type === 'end') return frame
   const [{ runtime, job, rss }, result] = [frame, 'None']

@@ -1,9 +1,11 @@
-import type { AheadCall, AheadSender } from '@celeriac/queue/worker'
+import type { AheadCall, AheadSender, SettledEnd } from '@celeriac/queue/worker'
 import type { CeleryChild } from './celery-child.ts'
 import { mostTickets } from './child-inbox.ts'
 
-/** A task is short if its recent calls took less than this on average. Longer ones would gain under a tenth. */
-const shortMs = 2
+/** Longer calls would gain less than a tenth. */
+const shortS = 0.002
+/** A task's score rises with each short call, up to this, and falls with any other. Above half of it, the task is short. */
+const topScore = 8
 /** A child that has ended no call between two looks has met a long one. */
 const lookMs = 5
 const mostAhead = mostTickets / 2
@@ -15,7 +17,7 @@ export class SendAhead implements AheadSender {
   readonly children = new Set<CeleryChild>()
   /** The child whose next call is being started. No other may take that call. */
   heir: CeleryChild | null = null
-  readonly #usualMs = new Map<string, number>()
+  readonly #scores = new Map<string, number>()
   readonly #maxTasks: number
   readonly #seenEnds = new WeakMap<CeleryChild, number>()
   #timer: NodeJS.Timeout | undefined
@@ -24,9 +26,11 @@ export class SendAhead implements AheadSender {
     this.#maxTasks = maxTasksPerChild ?? Infinity
   }
 
-  noteEnded(name: string, durationMs: number): void {
-    const usualMs = this.#usualMs.get(name) ?? durationMs
-    this.#usualMs.set(name, 0.9 * usualMs + 0.1 * durationMs)
+  /** Python's own runtime leaves out the hand-over, which is slow on a busy machine. */
+  noteEnded(name: string, { events }: SettledEnd): void {
+    const runtimeS = events.find(([type]) => type === 'task-succeeded')?.[1]['runtime']
+    const step = typeof runtimeS === 'number' && runtimeS < shortS ? 1 : -1
+    this.#scores.set(name, Math.max(0, Math.min(topScore, (this.#scores.get(name) ?? 0) + step)))
   }
 
   send(call: AheadCall): boolean {
@@ -45,7 +49,7 @@ export class SendAhead implements AheadSender {
   /** A call is sent only behind short ones, and only if the child will live to run it. */
   #isQuick({ lastTask, ends, ahead }: CeleryChild): boolean {
     if (lastTask === undefined || ends + ahead.length + 2 > this.#maxTasks) return false
-    return (this.#usualMs.get(lastTask) ?? Infinity) < shortMs
+    return (this.#scores.get(lastTask) ?? 0) > topScore / 2
   }
 
   #look(): void {

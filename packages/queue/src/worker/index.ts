@@ -20,6 +20,14 @@ export * from './plain/settling/settler.ts'
 export type { ExtraSlots, ExtraSlotsHost } from './plain/waiting/extra-slots.ts'
 export { tasksPerSecond } from './plain/waiting/rate-limit.ts'
 export type { Child, ChildListener } from './pool/spawn-child.ts'
-export type { AheadCall, AheadSender, Job, JobEnd, KillReason, RunningJob, TaskPool } from './pool/task-pool.ts'
+export type {
+  AheadCall,
+  AheadSender,
+  Job,
+  JobEnd,
+  KillReason,
+  RunningJob,
+  TaskPool,
+} from './pool/task-pool.ts'
 export type { WorkerExtension, WorkerOptions } from './worker-options.ts'
 export { createWorkerNode, Worker } from './worker.ts'

@@ -163,7 +163,8 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
   }
 
   protected override onIdle(slot: Slot): void {
-    if (slot.state === 'dead' || (this.#hasSpare && slot.child.takeBack?.() !== true)) return this.remove(slot)
+    if (slot.state === 'dead' || (this.#hasSpare && slot.child.takeBack?.() !== true))
+      return this.remove(slot)
     slot.state = 'idle'
     super.onIdle(slot)
   }
