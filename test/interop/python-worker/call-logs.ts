@@ -2,9 +2,10 @@ import { expect, vi } from 'vitest'
 import { useKeyed } from './keyed-rig.ts'
 import { patiently, recordHistory } from './probe-rig.ts'
 
-/** Calls that run side by side each show their own progress and log, without secrets. */
-export async function checkCallLogs(pool: string): Promise<void> {
-  const { app, names, start, open } = await useKeyed('redis')
+/** Calls that run side by side each show their own progress and log, without secrets. The worker stays for further checks. */
+export async function checkCallLogs(pool: string) {
+  const rig = await useKeyed('redis')
+  const { app, names, start, open } = rig
   const { records } = await recordHistory(names)
   await start('one', '-P', pool)
   const find = (id: string, state: string) =>
@@ -36,4 +37,5 @@ export async function checkCallLogs(pool: string): Promise<void> {
     if (pool === 'prefork') expect(texts('crash', 'failed')).toHaveLength(2)
   }, patiently)
   expect(JSON.stringify(records)).not.toContain('4111111111')
+  return rig
 }

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest'
 import { checkCallLogs } from './call-logs.ts'
-import { answeredBy, failedWith, useKeyed } from './keyed-rig.ts'
+import { answeredBy, failedWith } from './keyed-rig.ts'
 
-test('plain Celery callers get the outcome of a unique call, and ordered calls wait for their keys', async () => {
-  const { start, play, playDuplicates, open, read } = await useKeyed('redis')
-  await start('one')
+test('calls show their logs, duplicates get the outcome of a unique call, and ordered calls wait for their keys', async () => {
+  const { play, playDuplicates, open, read } = await checkCallLogs('prefork')
   open('other name')
   expect(await playDuplicates(['retry', 'fail'])).toEqual({
     retry: [answeredBy('retry'), 1],
@@ -14,5 +13,3 @@ test('plain Celery callers get the outcome of a unique call, and ordered calls w
   expect(read('errbacks')).toEqual([['fail2', "Refused('fail', 7)"]])
   expect(await play('in_order')).toEqual([[0, 1, 1, 2, 3]])
 }, 300_000)
-
-test('a call shows its progress and its log', () => checkCallLogs('prefork'), 300_000)

@@ -39,7 +39,7 @@ def hook_reused_ids(app: Celery) -> None:
 
     @never_raises
     def prepare_retry(*, headers: dict[str, Any], **_: Any) -> None:
-        """A retry can succeed before this attempt stores RETRY, so an earlier success must be gone before it is sent."""
+        """A retry can succeed before this attempt stores RETRY, so an earlier success must be gone by now."""
         task = app.current_worker_task
         if not headers.get("retries") or task is None or task.app is not app:
             return
