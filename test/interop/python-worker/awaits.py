@@ -232,6 +232,33 @@ async def count_threads():
     return sum(thread.name == "Call" for thread in threading.enumerate())
 
 
+@signals.worker_process_init.connect
+def note_loop(**_):
+    async def remember():
+        gates["first loop"] = asyncio.get_running_loop()
+
+    asyncio.get_event_loop().run_until_complete(remember())
+
+
+@app.task(name="use_others", bind=True)
+async def use_others(self):
+    with contextlib.suppress(TypeError):
+        return total.apply([1], throw=True).get()
+    sent = await asyncio.to_thread(report.apply_async, task_id="from-thread")
+    is_same_loop = gates["first loop"] is asyncio.get_running_loop()
+    return [await total(1, 2), self.request.id, sent.id, is_same_loop]
+
+
+@app.task(name="retry_in_vain", bind=True, acks_late=True)
+async def retry_in_vain(self):
+    raise self.retry(serializer="unknown")
+
+
+@app.task(name="hidden")
+def hidden():
+    return save_at_limit()
+
+
 @app.task(name="query")
 async def query():
     from django_celery_results.models import TaskResult

@@ -224,3 +224,21 @@ test('the pool threads runs its coroutines on one loop', async () => {
   const seen = (id: string) => Array.from({ length: 3 }, () => [id, id, 'visit', id])
   expect(await getAll(calls)).toEqual(calls.map(({ id }) => seen(id)))
 }, 300_000)
+
+test('a coroutine can use other tasks and the loop of worker_process_init, also where its def hides it', async () => {
+  const { start, send, call, readFile } = await useAwaits('rabbitmq')
+  await start()
+  expect(await call('user', 'use_others')).toEqual([3, 'user', 'from-thread', true])
+  expect(await readFile('journal')).toContain('["user", 0, "after_task_publish report"]')
+  expect(await call('hidden', 'hidden', [], { softTimeLimit: 0.5 })).toBe('saved')
+  await send('vain', 'retry_in_vain')
+  const rejected = '["vain", 0, "task_postrun REJECTED"]'
+  await vi.waitFor(async () => expect(await readFile('journal')).toContain(rejected), patiently)
+}, 300_000)
+
+test('an invalid number of coroutines stops the start', async () => {
+  const { launch } = await useAwaits('redis', { conf: { celeriac_async_concurrency: 0 } })
+  const worker = launch(['-A', 'awaits', '--dry-run'])
+  expect(await worker.closed).not.toBe(0)
+  expect(worker.output).toContain('celeriac_async_concurrency must be a whole number above zero')
+}, 300_000)
