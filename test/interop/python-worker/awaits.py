@@ -259,6 +259,11 @@ def hidden():
     return save_at_limit()
 
 
+@app.task(name="log_in", history={"redact": ["pin"]})
+async def log_in(account):
+    raise PermissionError(f"{account.pop('pin')} is wrong")
+
+
 @app.task(name="query")
 async def query():
     from django_celery_results.models import TaskResult

@@ -242,3 +242,12 @@ test('an invalid number of coroutines stops the start', async () => {
   expect(await worker.closed).not.toBe(0)
   expect(worker.output).toContain('celeriac_async_concurrency must be a whole number above zero')
 }, 300_000)
+
+test('a secret that a coroutine removes from its arguments stays masked in the history', async () => {
+  const { app, names, start } = await useAwaits('redis', { hooks: 'none' })
+  const { records } = await recordHistory(names)
+  await start()
+  await app.sendTask('log_in', [{ pin: 'hunter22' }])
+  const failed = await vi.waitUntil(() => records.find(({ state }) => state === 'failed'), patiently)
+  expect(failed).toMatchObject({ exception_message: '*** is wrong' })
+}, 300_000)
