@@ -20,6 +20,7 @@ from celery.worker import state
 
 from .awaited_call import AwaitedCall, current_call
 from .coroutines import find_unwrapped_function, join_instead
+from .requests import copy_payload
 
 
 class HeadStarts:
@@ -51,7 +52,7 @@ class HeadStarts:
         tracers_context, coroutine = copy_context(), None
         # The tracer reports arguments that do not fit.
         with contextlib.suppress(Exception):
-            args, kwargs, embed = payload
+            args, kwargs, embed = copy_payload(request.message)
             fields = request.request_dict
             fields.update(
                 {"args": args, "kwargs": kwargs, "hostname": self._hostname, "is_eager": False}, **embed or {}

@@ -18,6 +18,7 @@ from celery.utils.imports import symbol_by_name
 from celery.worker import state
 from celery.worker.request import create_request_cls
 from celery.worker.strategy import hybrid_to_proto2, proto1_to_proto2
+from kombu import serialization
 from kombu.exceptions import ContentDisallowed, DecodeError
 from kombu.message import Message
 from kombu.serialization import prepare_accept_content
@@ -100,15 +101,18 @@ class InPlacePool:
         """Node.js interrupts the call."""
 
 
-def _reuse_payload(traced: tuple[Any, ...], message: Message) -> tuple[Any, ...]:
-    """Spares the tracer a second decoding, unless the task could change values that the history must mask."""
-    name, task_id, request, body, *_ = traced
-    if body is not message.body:
-        return traced
+def copy_payload(message: Message) -> Any:
+    """A task gets its own arguments, because it could change values that the history must mask."""
     args, kwargs, embed = message.payload
-    if not _IMMUTABLE.issuperset(map(type, (*args, *kwargs.values(), *(embed or {}).values()))):
-        return traced
-    return name, task_id, request, (args[:], kwargs.copy(), embed), None, None
+    if _IMMUTABLE.issuperset(map(type, (*args, *kwargs.values(), *(embed or {}).values()))):
+        return args[:], kwargs.copy(), embed
+    return serialization.loads(message.body, message.content_type, message.content_encoding, accept=message.accept)
+
+
+def _reuse_payload(traced: tuple[Any, ...], message: Message) -> tuple[Any, ...]:
+    """Spares the tracer a second decoding where it can."""
+    name, task_id, request, body, *_ = traced
+    return (name, task_id, request, copy_payload(message), None, None) if body is message.body else traced
 
 
 class _TimedOut(Exception):
