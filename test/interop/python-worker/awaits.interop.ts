@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { drive, getAll, useAwaits } from './awaits-rig.ts'
 
 test('coroutines run at once on two children, each with its own request, and survive a kill', async () => {
-  const rig = await useAwaits('rabbitmq')
+  const rig = await useAwaits('rabbitmq', { conf: { celeriac_async_concurrency: 200 } })
   await rig.start()
   const report = await drive(rig, 110, 'async')
   expect([report['exhaust']?.[0], report['second']?.[1], report['body']?.[1]]).toEqual(['FAILURE', '3', '7'])

@@ -2,9 +2,10 @@ import { messageOf } from '@celeriac/core'
 import type { Job, JobEnd, RunningJob, TaskPool } from '@celeriac/queue/worker'
 import { RecentMap, type Logger } from '@celeriac/runtime'
 import { AsyncCall } from './async-call.ts'
-import { AsyncChild, type AsyncFrame } from './async-child.ts'
+import { AsyncChild } from './async-child.ts'
 import type { CeleryParent } from './celery-parent.ts'
 import type { CelerySettler } from './celery-settler.ts'
+import type { EndFrame } from './frames.ts'
 import type { Manifest } from './manifest.ts'
 
 interface Member {
@@ -187,21 +188,21 @@ export class AsyncPool implements TaskPool {
     this.#members.add(member)
   }
 
-  #onFrame(member: Member, frame: AsyncFrame): void {
+  #onFrame(member: Member, frame: EndFrame): void {
     const call = member.calls.get(frame.job)
     if (call === undefined) throw new TypeError('an end without a call')
     member.calls.delete(frame.job)
     this.#crashed.delete(call.job.request.id)
-    call.finish(frame.type === 'end' ? frame.end : { kind: 'lost', detail: frame.detail })
+    call.finish(frame.end)
     const { max_tasks: maxTasks, max_kib: maxKib } = this.#manifest
-    const isTooLarge = frame.type === 'end' && frame.rss > (maxKib ?? Infinity) * 1_024
+    const isTooLarge = frame.rss > (maxKib ?? Infinity) * 1_024
     if (isTooLarge && !member.isWorn)
       this.#logger.warn(
         { held_bytes: frame.rss },
         'a child of the pool holds too much memory and is replaced',
       )
     member.isWorn ||= ++member.ended >= (maxTasks ?? Infinity) || isTooLarge
-    member.isWorn ||= frame.type === 'lost' && frame.isStuck
+    member.isWorn ||= frame.isStuck === true
     // Each long call could otherwise keep a process of its own.
     if (member.isWorn && (member.calls.size === 0 || this.#countRetired() < this.#size))
       member.isRetired = true

@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net'
 import { constants } from 'node:os'
-import { maxFrameBytes } from '@celeriac/python-pool'
 import {
   isUnread,
   type AheadCall,
@@ -10,30 +9,26 @@ import {
   type KillReason,
   type SettledEnd,
 } from '@celeriac/queue/worker'
-import { farewellMs, type CeleryParent } from './celery-parent.ts'
+import type { CeleryParent } from './celery-parent.ts'
 import type { CelerySettler } from './celery-settler.ts'
 import { ChildInbox } from './child-inbox.ts'
-import { encodeCall, readEnd, readFrames } from './frames.ts'
+import { ForkedProcess } from './forked-process.ts'
+import { encodeCall, readEnd } from './frames.ts'
 import type { SendAhead } from './send-ahead.ts'
 import { endAfterRevocation, StartedCall } from './started-call.ts'
 
 /** As in billiard, a child that must end gets SIGTERM, and SIGKILL after this time. */
 const graceMs = 100
-/** A program that a task has forked may keep the connection open after the child has gone. */
-const lastFrameMs = 200
 
 /** One forked Python process, which runs and settles one call at a time. */
 export class CeleryChild implements Child {
-  pid = 0
-  wasSlow = false
   /** How many calls it has ended. */
   ends = 0
   /** The calls that follow the running one. */
   readonly ahead: { readonly call: AheadCall; readonly ticket: number }[] = []
   readonly #settler: CelerySettler
   readonly #sender: SendAhead
-  readonly #forked: Promise<unknown>
-  #socket: Socket | undefined
+  readonly #process: ForkedProcess
   #inbox: ChildInbox | undefined
   #running: StartedCall | undefined
   #ticket: number | undefined
@@ -41,8 +36,6 @@ export class CeleryChild implements Child {
   #takesNoMore = false
   /** Its call was killed or terminated, so the programs that it has started must end with it. */
   #isInterrupted = false
-  #fault: string | undefined
-  #hasExited = false
 
   constructor(
     parent: CeleryParent,
@@ -75,35 +68,29 @@ export class CeleryChild implements Child {
     const onConnected = (socket: Socket, ticketPipe: string): void => {
       this.#inbox = new ChildInbox(socket, ticketPipe)
       sender.children.add(this)
-      this.#socket = socket.once('close', () => this.#killAfter(farewellMs))
-      readFrames(socket, maxFrameBytes, onFrame, () => this.#fail("it wrote to the worker's connection"))
-      void this.#forked.then(() => pool.onFrame({ kind: 'ready' }))
+    }
+    const onExiting = (): boolean => {
+      this.stall()
+      return this.#isInterrupted || this.#running !== undefined
     }
     const onExit = (detail: string): void => {
-      if (this.#isInterrupted || this.#running !== undefined) this.#signal('SIGKILL', -this.pid)
-      this.#hasExited = true
-      this.stall()
-      const socket = this.#socket
-      const tell = (): void => {
-        this.#close()
-        end(undefined)
-        void Promise.resolve(told).then(() => pool.onExit(this.#fault ?? detail))
-      }
-      if (socket === undefined || socket.closed) return tell()
-      setTimeout(() => socket.destroy(), lastFrameMs)
-      socket.once('close', tell)
+      this.#close()
+      end(undefined)
+      void Promise.resolve(told).then(() => pool.onExit(detail))
     }
+    const onReady = (): void => pool.onFrame({ kind: 'ready' })
+    const listener = { onConnected, onReady, onFrame, onExiting, onExit }
     this.#settler = settler
     this.#sender = sender
-    this.#forked = parent.fork({ onConnected, onExit }).then((pid) => {
-      this.pid = pid
-      const check = (): void => {
-        if (this.#socket !== undefined || this.#hasExited) return
-        this.wasSlow = true
-        this.#fail('worker_proc_alive_timeout has passed')
-      }
-      if (readyWithinS !== null) setTimeout(check, readyWithinS * 1_000).unref()
-    })
+    this.#process = new ForkedProcess(parent, { isAsync: false, readyWithinS }, listener)
+  }
+
+  get pid(): number {
+    return this.#process.pid
+  }
+
+  get wasSlow(): boolean {
+    return this.#process.wasSlow
   }
 
   /** The frames of a TypeScript child mean nothing here. */
@@ -154,7 +141,7 @@ export class CeleryChild implements Child {
 
   abort(limitS: number | undefined): void {
     if (this.#running === undefined || this.takeBack()) return
-    this.#signal('SIGUSR1')
+    this.#process.signal('SIGUSR1', 'process')
     void this.#settler.report(this.#running.job.delivery, { reason: 'soft_time_limit', detail: limitS })
   }
 
@@ -162,12 +149,12 @@ export class CeleryChild implements Child {
   kill(reason?: KillReason): void {
     const call = this.#running
     this.#close()
-    if (call === undefined) return this.#killAfter(this.#socket ? farewellMs : 0)
+    if (call === undefined) return this.#process.close()
     this.#isInterrupted = true
     if (reason === 'terminated')
       return call.terminate(this.#settler, this.pid, (signal) => this.#interrupt(signal))
-    this.#signal('SIGTERM', -this.pid)
-    this.#killAfter(graceMs)
+    this.#process.signal('SIGTERM', 'group')
+    this.#process.killAfter(graceMs)
   }
 
   #send(delivery: Job['delivery'], isBodyUnread: boolean): number {
@@ -204,25 +191,6 @@ export class CeleryChild implements Child {
   /** As in Celery, the task has as long as it needs to clean up. Only it knows the meaning of SIGUSR1. */
   #interrupt(signal: number): void {
     if (this.#running !== undefined)
-      this.#signal(signal, signal === constants.signals.SIGUSR1 ? this.pid : -this.pid)
-  }
-
-  #signal(signal: string | number, target = this.pid): void {
-    try {
-      if (this.pid !== 0 && !this.#hasExited) process.kill(target, signal)
-    } catch {
-      // It has gone, or has no group yet.
-    }
-  }
-
-  /** The group holds the programs that the child has started. */
-  #killAfter(ms: number): void {
-    const kill = (): void => [-this.pid, this.pid].forEach((target) => this.#signal('SIGKILL', target))
-    void this.#forked.then(() => setTimeout(kill, ms).unref())
-  }
-
-  #fail(fault: string): void {
-    this.#fault = fault
-    this.#killAfter(0)
+      this.#process.signal(signal, signal === constants.signals.SIGUSR1 ? 'process' : 'group')
   }
 }

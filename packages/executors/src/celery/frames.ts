@@ -36,14 +36,18 @@ const callEndSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('done'), runtime: z.number(), job: z.int(), rss: z.number() }),
 ])
 
-const lostSchema = z.object({ type: z.literal('lost'), job: z.int(), detail: z.string() })
+const lostSchema = z.object({ job: z.int(), detail: z.string(), isStuck: z.boolean().default(false) })
 
-/** Most calls succeed and return nothing. Their frame is `done`, which has only numbers. */
-export function readEnd(given: unknown): {
-  readonly end: SettledEnd
+export interface EndFrame<End extends JobEnd = JobEnd> {
+  readonly end: End
   readonly job: number
   readonly rss: number
-} {
+  /** Some of the call's code may still be running. */
+  readonly isStuck?: boolean
+}
+
+/** Most calls succeed and return nothing. Their frame is `done`, which has only numbers. */
+export function readEnd(given: unknown): EndFrame<SettledEnd> {
   const frame = callEndSchema.parse(given)
   if (frame.type === 'end') return frame
   const [{ runtime, job, rss }, result] = [frame, 'None']
@@ -59,10 +63,10 @@ export function readEnd(given: unknown): {
 }
 
 /** Reads the answer of a process that runs many calls at once. */
-export function readJobEnd(given: unknown): { readonly end: JobEnd; readonly job: number } {
+export function readJobEnd(given: unknown): EndFrame {
   if ((given as JsonObject | null)?.['type'] !== 'lost') return readEnd(given)
-  const { job, detail } = lostSchema.parse(given)
-  return { job, end: { kind: 'lost', detail } }
+  const { job, detail, isStuck } = lostSchema.parse(given)
+  return { end: { kind: 'lost', detail }, job, rss: 0, isStuck }
 }
 
 export const parentFrameSchema = z.discriminatedUnion('type', [
@@ -91,8 +95,15 @@ export function readFrames(
   socket.resume()
 }
 
-/** @throws AppError if the headers do not fit into a frame; nothing is written then */
+/**
+ * The frames of one tick share a write, and so one wake-up of the process.
+ * @throws AppError if the headers do not fit into a frame; nothing is written then
+ */
 export function writeFrame(socket: Socket, frame: object, delivery?: Delivery): void {
+  if (socket.writableCorked === 0) {
+    socket.cork()
+    process.nextTick(() => socket.uncork())
+  }
   socket.write(delivery === undefined ? encodeFrame(frame) : encodeCall(frame, delivery))
 }
 

@@ -59,6 +59,8 @@ const endStates: Partial<Record<Settlement['outcome'], CallRecord['state']>> = {
   revoked: 'revoked',
 }
 
+const overtakingMs = 50
+
 async function all(...writes: readonly (Promise<void> | undefined | false)[]): Promise<void> {
   for (const write of writes) await write
 }
@@ -86,6 +88,8 @@ export class WorkerHistory {
   readonly #logs = new WeakMap<PlainTask, CallLog>()
   /** Finds the sender of an output. It is rebuilt when it misses, so that a silent call costs nothing. */
   #byAttempt = new Map<string, PlainTask>()
+  /** The outputs of each attempt that was not running when they came. */
+  readonly #unplaced = new Map<string, CallOutput[]>()
   #cancelWatch: (() => void) | null = null
   #cancelAcknowledgedWatch: (() => void) | null = null
 
@@ -246,14 +250,32 @@ export class WorkerHistory {
     return all(this.#sender.stop(), this.records.flush())
   }
 
-  #noteOutput({ id, retries, progress, line }: CallOutput): void {
-    const key = `${id}/${retries}`
-    if (this.#byAttempt.get(key)?.running == null) {
-      const running = this.#options.active().filter((task) => task.running !== null)
-      this.#byAttempt = new Map(running.map((task) => [`${task.id}/${task.call.retries}`, task]))
-    }
+  #noteOutput(output: CallOutput): void {
+    const key = `${output.id}/${output.retries}`
+    if (this.#unplaced.get(key)?.push(output) !== undefined) return
+    if (this.#byAttempt.get(key)?.running == null) this.#indexRunning()
     const task = this.#byAttempt.get(key)
-    if (task === undefined) return
+    if (task !== undefined) return this.#placeOutput(task, output)
+    // A call that was sent ahead can speak before the worker has heard that the call before it has ended.
+    if (this.#unplaced.size === 0) this.#clock.after(overtakingMs, () => this.#placeLate())
+    this.#unplaced.set(key, [output])
+  }
+
+  #placeLate(): void {
+    this.#indexRunning()
+    for (const [key, outputs] of this.#unplaced) {
+      const task = this.#byAttempt.get(key)
+      if (task !== undefined) for (const output of outputs) this.#placeOutput(task, output)
+    }
+    this.#unplaced.clear()
+  }
+
+  #indexRunning(): void {
+    const running = this.#options.active().filter((task) => task.running !== null)
+    this.#byAttempt = new Map(running.map((task) => [`${task.id}/${task.call.retries}`, task]))
+  }
+
+  #placeOutput(task: PlainTask, { progress, line }: CallOutput): void {
     if (line !== undefined) return this.#noteLine(task, line)
     this.#shownProgress.set(task, progress ?? '')
     this.#changed.add(task)

@@ -145,7 +145,7 @@ export class Consumers {
       failures: app.limits?.journal.isAvailable ? new FailureWriter(app.limits.journal, node) : null,
       tasks: { find: (name) => this.plain?.tasks.find(name) ?? null },
       watchOutput: (listener) => app.settler?.watchOutput(listener),
-      active: () => this.plain?.held.all('active') ?? [],
+      active: () => this.plain?.listExecuting() ?? [],
     })
   }
 }

@@ -6,7 +6,6 @@ import gc
 import logging
 import os
 import signal
-import sys
 import threading
 import time
 from collections import deque
@@ -16,13 +15,15 @@ from functools import partial
 from typing import Any
 
 from billiard.compat import mem_rss
-from celery.concurrency.prefork import process_destructor, process_initializer
+from celery.concurrency.prefork import process_initializer
 
 from ..runtime.frames import Connection, encode
 from . import Frame, connect
 from .awaited_call import CLEANUP_S, AwaitedCall, current_call
 from .call_threads import CallThreads
+from .child import exit_afterwards
 from .coroutines import use_event_loop
+from .endings import encode_end
 from .event_loop import EventLoop
 from .head_start import HeadStarts
 from .loop_watch import LoopWatch
@@ -47,19 +48,8 @@ def serve_coroutines(worker: Any, setup: Frame, child_id: str) -> None:
     # A service manager signals every process, but Node.js decides when this one ends.
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: None)
-    exit_code = 1
-    try:
+    with exit_afterwards():
         AsyncChild(worker, events, connect(setup, role="control", child_id=child_id)).serve()
-        exit_code = 0
-    except BaseException:
-        logger.exception("A child of the pool failed")
-    finally:
-        with contextlib.suppress(BaseException):
-            process_destructor(os.getpid(), exit_code)
-            if "sentry_sdk" in sys.modules:
-                sys.modules["sentry_sdk"].flush()
-            sys.stdout.flush()
-        os._exit(exit_code)
 
 
 def _tune_collector() -> None:
@@ -147,7 +137,7 @@ class AsyncChild:
         job = frame["job"]
         try:
             end = self._requests.run(frame, message)
-            answer = encode("end", job=job, end=end, rss=mem_rss() * 1_024 if self._measures_memory else 0)
+            answer = encode_end(end, job=job, rss=mem_rss() * 1_024 if self._measures_memory else 0)
         except BaseException as error:
             answer = encode("lost", job=job, detail=type(error).__name__, isStuck=call.was_abandoned)
         self._answer(job, answer)

@@ -35,8 +35,7 @@ def serve_calls(worker: Any, setup: Frame, child_id: str) -> None:
     reset_signals(full=True)
     signal.signal(signal.SIGUSR1, on_soft_limit)
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    exit_code = 1
-    try:
+    with exit_afterwards():
         ticket_pipe = f"{setup['socket']}.{os.getpid()}"
         os.mkfifo(ticket_pipe, 0o600)
         tickets = os.open(ticket_pipe, os.O_RDONLY | os.O_NONBLOCK)
@@ -45,6 +44,13 @@ def serve_calls(worker: Any, setup: Frame, child_id: str) -> None:
         for frame in _take_calls(link, tickets):
             end = requests.run(frame)
             link.stream.sendall(encode_end(end, rss=mem_rss() * 1_024 if worker.max_memory_per_child else 0))
+
+
+@contextlib.contextmanager
+def exit_afterwards() -> Iterator[None]:
+    exit_code = 1
+    try:
+        yield
         exit_code = 0
     except SystemExit as stop:
         exit_code = stop.code if isinstance(stop.code, int) else int(stop.code is not None)

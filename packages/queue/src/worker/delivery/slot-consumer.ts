@@ -34,6 +34,10 @@ export abstract class SlotConsumer<
   /** Returns a delivery to its queue. With `isLost`, the broker has taken it back already. */
   protected abstract giveBack(delivery: Delivery, isLost: boolean): void
 
+  listExecuting(): readonly Task[] {
+    return this.executing.values()
+  }
+
   get slots(): { readonly concurrency: number; readonly active: number } {
     return { concurrency: this.concurrency, active: this.executing.size }
   }

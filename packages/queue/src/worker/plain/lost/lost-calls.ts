@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Delivery, Instant } from '@celeriac/core'
-import { every } from '@celeriac/runtime'
+import { ChurnMap, every } from '@celeriac/runtime'
 import { decodeMessage, encodeMessage } from '../../../limits/stored-call.ts'
 import type { WorkerNode } from '../../node/worker-node.ts'
 import type { PlainTask } from '../plain-task.ts'
@@ -45,7 +45,7 @@ export class LostCalls {
   readonly #host: LostCallsHost
   readonly #instance = randomBytes(9).toString('base64url')
   readonly #ledger: CallLedger
-  readonly #timers = new Map<PlainTask, () => void>()
+  readonly #timers = new ChurnMap<PlainTask, () => void>()
   readonly #running = new Map<PlainTask, RunningCall>()
   /** The ended calls that the ledger may still have. */
   readonly #ended = new Set<CallAddress>()
