@@ -158,7 +158,7 @@ export class CeleryChild implements Child {
   }
 
   #send(delivery: Job['delivery'], isBodyUnread: boolean): number {
-    const encode = (ticket: number): Buffer =>
+    const encode = (ticket: number): readonly Uint8Array[] =>
       encodeCall({ type: 'run', ticket, isUnread: isBodyUnread }, delivery)
     return this.#inbox?.add(encode) ?? 0
   }

@@ -14,7 +14,7 @@ export class ChildInbox {
   readonly #socket: Socket
   readonly #tickets = Buffer.alloc(mostTickets * ticketBytes)
   #pipe: number | null
-  #frames: Buffer[] = []
+  #frames: (readonly Uint8Array[])[] = []
   #lastTicket = 0
 
   /** The child has made the pipe at `path`. */
@@ -25,7 +25,7 @@ export class ChildInbox {
   }
 
   /** Adds a call, which leaves with the others of this turn of the event loop. Gives its ticket. */
-  add(encode: (ticket: number) => Buffer): number {
+  add(encode: (ticket: number) => readonly Uint8Array[]): number {
     const ticket = (this.#lastTicket + 1) % 2 ** 32
     const frame = encode(ticket)
     this.#lastTicket = ticket
@@ -39,7 +39,9 @@ export class ChildInbox {
     if (frames.length === 0) return
     this.#frames = []
     if (this.#pipe === null) return
-    this.#socket.write(frames.length === 1 ? (frames[0] as Buffer) : Buffer.concat(frames))
+    this.#socket.cork()
+    for (const parts of frames) for (const part of parts) this.#socket.write(part)
+    this.#socket.uncork()
     writeSync(this.#pipe, this.#tickets, 0, frames.length * ticketBytes)
   }
 

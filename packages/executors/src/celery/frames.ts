@@ -104,18 +104,23 @@ export function writeFrame(socket: Socket, frame: object, delivery?: Delivery): 
     socket.cork()
     process.nextTick(() => socket.uncork())
   }
-  socket.write(delivery === undefined ? encodeFrame(frame) : encodeCall(frame, delivery))
+  for (const part of delivery === undefined ? [encodeFrame(frame)] : encodeCall(frame, delivery))
+    socket.write(part)
 }
 
+/** Copying a body up to this size is cheaper than writing it apart. */
+const copiedBytes = 4_096
 const typeTag = Buffer.from('"__type__"')
 
 /** @throws AppError if the headers do not fit into a frame */
-export function encodeCall(frame: object, delivery: Delivery): Buffer {
+export function encodeCall(frame: object, delivery: Delivery): readonly Uint8Array[] {
   const fields = Object.assign({ message: describeMessage(delivery), raw_bytes: delivery.body.length }, frame)
   const head = encodeFrame(fields)
   // Python looks for kombu's tagged values only if it is told to.
   const marked = head.includes(typeTag) ? encodeFrame({ ...fields, hasTypes: true }) : head
-  return Buffer.concat([marked, delivery.body])
+  return delivery.body.length > copiedBytes
+    ? [marked, delivery.body]
+    : [Buffer.concat([marked, delivery.body])]
 }
 
 /** `self.retry` would copy these counts to the next attempt. */

@@ -57,6 +57,11 @@ def prefork(flags=""):
     return {"celeriac": ours(f"-c 2 {flags}"), "prefork": celery(f"-c 2 {flags}")}
 
 
+def greenlets():
+    flags = "-P gevent -c 1000"
+    return {"celeriac": ours(flags), "gevent": celery(flags)}
+
+
 @dataclass
 class Work:
     """`share` scales the number of calls."""
@@ -66,22 +71,20 @@ class Work:
     bytes: int = 0
     is_chain: bool = False
     stores: bool = False
+    shares_backend: bool = False
     is_async: bool = False
 
 
 # Celery's manual advises this prefetch for many short calls.
 TUNED = "--prefetch-multiplier 128"
-GEVENT = "-P gevent -c 1000"
 CASES = {
     "nothing": (
         Work(),
         {**prefork(TUNED), "dramatiq_1": dramatiq(1), "dramatiq_8": dramatiq(8)},
     ),
     "defaults": (Work(0.5), prefork()),
-    "gevent": (
-        Work(seconds=0.1),
-        {"celeriac": ours(GEVENT), "gevent": celery(GEVENT)},
-    ),
+    "gevent": (Work(seconds=0.1, shares_backend=True), greenlets()),
+    "gevent-defaults": (Work(0.25, seconds=0.1), greenlets()),
     "async": (
         Work(seconds=0.1, is_async=True),
         {"celeriac": ours("-c 2"), "taskiq": taskiq()},
@@ -90,7 +93,7 @@ CASES = {
     "1s": (Work(0.0004, seconds=1), prefork()),
     "100kB": (Work(0.1, bytes=100_000), prefork(TUNED)),
     "results": (Work(0.25, stores=True), prefork(TUNED)),
-    "chain": (Work(0.005, is_chain=True), prefork()),
+    "chain": (Work(0.25, is_chain=True), prefork()),
 }
 
 

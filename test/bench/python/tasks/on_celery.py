@@ -10,9 +10,16 @@ import work
 from celery import Celery, chain
 from work import BROKER, QUEUE, SECONDS, TURN
 
+CHAIN_LENGTH = 5
+
 app = Celery("on_celery", broker=BROKER, backend=os.environ["TEST_REDIS_URL"])
 app.conf.update(
-    result_expires=60, worker_proc_alive_timeout=60, task_default_queue=QUEUE
+    result_expires=60,
+    worker_proc_alive_timeout=60,
+    task_default_queue=QUEUE,
+    result_backend_thread_safe=TURN["shares_backend"],
+    # Our worker always has what a task sends confirmed.
+    broker_transport_options={"confirm_publish": TURN["is_chain"]},
 )
 
 if TURN["is_async"]:
@@ -33,7 +40,9 @@ def answer():
 
 def fill():
     if TURN["is_chain"]:
-        chain(task.si(*args) for args in work.list_calls()).delay()
+        steps = [["first"], *[[]] * (TURN["calls"] - 2), ["last"]]
+        for at in range(0, len(steps), CHAIN_LENGTH):
+            chain(task.si(*args) for args in steps[at : at + CHAIN_LENGTH]).delay()
         return
     with app.producer_or_acquire() as producer:
         for args in work.list_calls():

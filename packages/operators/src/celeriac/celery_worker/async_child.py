@@ -130,7 +130,6 @@ class AsyncChild:
 
     def _run_in_thread(self, call: AwaitedCall, frame: Frame, message: Delivered | None) -> None:
         call.thread_id = threading.get_ident()
-        self._threads.on_wake()
         self._run(call, frame, message)
 
     def _run(self, call: AwaitedCall, frame: Frame, message: Delivered | None) -> None:

@@ -62,9 +62,6 @@ class Turns:
     def request(self, wake: Callable[[], None]) -> None:
         wake()
 
-    def on_wake(self) -> None:
-        """Is called in the thread, before it works."""
-
     def on_sleep(self, *, has_turn: bool) -> None:
         """Is called in the thread, before it waits."""
 
@@ -122,7 +119,6 @@ class AwaitedCall:
         while wake is not _Wake.END:
             self._turns.on_sleep(has_turn=wake is not _Wake.URGENT_ERRAND)
             wake = self._receive()
-            self._turns.on_wake()
             self._run_errands()
 
     def _run_errands(self) -> None:

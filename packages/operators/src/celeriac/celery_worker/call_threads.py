@@ -12,6 +12,7 @@ from queue import SimpleQueue
 from typing import Any
 
 from .awaited_call import Turns
+from .backends import SharedBackends
 from .coroutines import CONCURRENCY_SETTING
 
 logger = logging.getLogger("celery.worker")
@@ -24,7 +25,6 @@ _TURNS = 8
 
 class CallThreads(Turns):
     def __init__(self, app: Any) -> None:
-        self._app = app
         self._lock = threading.Lock()
         self._new: deque[Work] = deque()
         self._resuming: deque[Work] = deque()
@@ -32,8 +32,7 @@ class CallThreads(Turns):
         self._working = 0
         self._has_moved = True
         self._has_warned = False
-        # Celery would make a result backend, with its connections, for each thread.
-        self._backends: list[Any] | None = None if app.backend.thread_safe else []
+        self._backends = SharedBackends(app)
 
     def start(self, work: Work, *, is_urgent: bool = False) -> None:
         with self._lock:
@@ -44,13 +43,6 @@ class CallThreads(Turns):
         with self._lock:
             self._resuming.append(wake)
             self._give_turns(_TURNS)
-
-    def on_wake(self) -> None:
-        if self._backends is not None:
-            try:
-                self._app._backend = self._backends.pop()
-            except IndexError:
-                self._app._backend = self._app._get_backend()
 
     def on_sleep(self, *, has_turn: bool) -> None:
         self._release_connections()
@@ -111,8 +103,7 @@ class CallThreads(Turns):
             return None
 
     def _release_connections(self) -> None:
-        if self._backends is not None:
-            self._backends.append(self._app._backend)
+        self._backends.release()
         if "django.db" in sys.modules:
             _close_django_connections()
 

@@ -11,6 +11,7 @@ from celery.exceptions import WorkerShutdown, WorkerTerminate
 
 from ..runtime.frames import Connection, encode
 from . import Frame
+from .backends import SharedBackends
 from .endings import encode_end
 from .requests import Requests
 
@@ -23,6 +24,8 @@ class UnforkedCalls:
         self._requests = requests
         self._stop_worker = stop_worker
         self._sending = threading.Lock()
+        # Only gevent has a new thread of execution for each call.
+        self._backends = SharedBackends(worker.app) if worker.pool.is_green else None
         # With gevent, the greenlet of each call.
         self._running: dict[int, Any] = {}
 
@@ -52,7 +55,11 @@ class UnforkedCalls:
         try:
             self._running[job] = _find_greenlet() if self._worker.pool.is_green else None
             try:
-                answer = encode_end(self._requests.run(frame), job=job)
+                end = self._requests.run(frame)
+                answer = encode_end(end, job=job)
+                # An interrupted call may have left its backend halfway through a command.
+                if self._backends is not None and end["reason"] is None:
+                    self._backends.release()
             finally:
                 del self._running[job]
         except BaseException as error:

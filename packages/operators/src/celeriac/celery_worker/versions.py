@@ -15,7 +15,7 @@ PRIVATE_NAMES: dict[str, str | None] = {
     "celery._state:_task_stack": None,
     "celery.app.trace:LOG_RECEIVED": None,
     "celery.app.amqp:AMQP._producer_pool": None,
-    "celery.app.base:Celery._backend": None,
+    "celery.app.base:Celery._local": None,
     "celery.app.base:Celery._get_backend": "self",
     "celery.app.base:Celery._pool": None,
     "celery.app.base:_task_stack": None,

@@ -109,28 +109,31 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
     let settle!: (end: JobEnd) => void
     const end = new Promise<JobEnd>((resolve) => (settle = resolve))
     const assignment: Assignment = { id: ++this.#jobs, job, settle, slot: null, killed: null }
-    const withdraw = this.acquire({
-      accepts,
-      onChild: (slot) => this.#assign(slot, assignment),
-      onUnavailable: () => settle(handedBack),
-    })
-    return {
-      get pid() {
-        return assignment.slot?.pid ?? 0
-      },
+    // A getter for `pid` would be allocated in the old generation, and keep the whole call until a full collection.
+    const running = {
+      pid: 0,
       end,
       abort: (_reason, limitS) => {
         assignment.slot?.send(encodeFrame({ kind: 'abort', job: assignment.id }))
         if (assignment.slot?.assignment === assignment) assignment.slot.child.abort?.(limitS)
       },
-      kill: (reason) => {
+      kill: (reason): void => {
         assignment.killed ??= { kind: 'killed', reason }
         withdraw()
         if (assignment.slot === null) settle(assignment.killed)
         else if (assignment.slot.assignment === assignment && assignment.slot.child.takeBack?.() !== true)
           assignment.slot.kill(reason)
       },
-    }
+    } satisfies RunningJob
+    const withdraw = this.acquire({
+      accepts,
+      onChild: (slot) => {
+        running.pid = slot.pid
+        this.#assign(slot, assignment)
+      },
+      onUnavailable: () => settle(handedBack),
+    })
+    return running
   }
 
   protected startMissing(): void {
