@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import gc
 import logging
 import os
 import signal
@@ -39,7 +38,7 @@ _STUCK_S = CLEANUP_S + 3
 
 def serve_coroutines(worker: Any, setup: Frame, child_id: str) -> None:
     os.setpgid(0, 0)
-    _tune_collector()
+    tune_collector()
     events = EventLoop()
     # Receivers of `worker_process_init` and `worker_process_shutdown` can open and close their pools on this loop.
     asyncio.set_event_loop(events.loop)
@@ -50,14 +49,6 @@ def serve_coroutines(worker: Any, setup: Frame, child_id: str) -> None:
         signal.signal(number, lambda *_: None)
     with exit_afterwards():
         AsyncChild(worker, events, connect(setup, role="control", child_id=child_id)).serve()
-
-
-def _tune_collector() -> None:
-    """Hundreds of waiting calls would be scanned again and again, and a full scan would copy the parent's pages."""
-    gc.freeze()
-    youngest, *older = gc.get_threshold()
-    if youngest:
-        gc.set_threshold(max(youngest, _COLLECT_AFTER), *older)
 
 
 class AsyncChild:
