@@ -26,12 +26,12 @@ from .endings import encode_end
 from .event_loop import EventLoop
 from .head_start import HeadStarts
 from .loop_watch import LoopWatch
+from .pools import tune_collector
 from .requests import Delivered, Requests
 
 logger = logging.getLogger("celery.worker")
 
 _TICK_S = 0.25
-_COLLECT_AFTER = 10_000  # New objects. With more, garbage that holds large responses would pile up.
 # By then, a killed call is held up by a hook in its thread, or by another call that blocks the loop.
 _STUCK_S = CLEANUP_S + 3
 

@@ -1,5 +1,6 @@
 """Chooses Celery's pool. It imports nothing at first, because gevent must patch the standard library before that."""
 
+import gc
 import json
 import os
 import sys
@@ -8,6 +9,7 @@ from typing import Any
 
 from . import Frame, Refusal
 
+_COLLECT_AFTER = 10_000  # New objects. With more, garbage that holds large responses would pile up.
 _NAMES = {
     "celery.concurrency.prefork": "prefork",
     "celery.concurrency.thread": "threads",
@@ -54,3 +56,11 @@ def _start_again(setup: Frame) -> None:
     sys.stdout.flush()
     os.chdir(_FOLDER)
     os.execve(sys.executable, sys.orig_argv, {**_ENVIRONMENT, "CELERIAC_CELERY_SETUP": json.dumps(setup)})
+
+
+def tune_collector() -> None:
+    """Hundreds of waiting calls would be scanned again and again, and a full scan would copy a parent's pages."""
+    gc.freeze()
+    youngest, *older = gc.get_threshold()
+    if youngest:
+        gc.set_threshold(max(youngest, _COLLECT_AFTER), *older)

@@ -13,6 +13,7 @@ from ..runtime.frames import Connection, encode
 from . import Frame
 from .backends import SharedBackends
 from .endings import encode_end
+from .pools import tune_collector
 from .requests import Requests
 
 logger = logging.getLogger("celery.worker")
@@ -39,6 +40,8 @@ class UnforkedCalls:
         for name, task in app.tasks.items():
             # Sentry and other agents replace this function when the application is imported.
             task.__trace__ = trace.build_tracer(name, task, app.loader, self._worker.hostname, app=app)
+        if pool.is_green:
+            tune_collector()
         pool.start()
         with contextlib.suppress(ConnectionError):
             while (frame := link.receive()) is not None:
