@@ -26,7 +26,7 @@ export async function useAhead(broker: BrokerKind) {
     start: (...args: string[]) => rig.start(['-A', 'ahead', '--prefetch-multiplier', '64', ...args]),
     letGo: () => writeFileSync(join(rig.folder, 'go'), ''),
     /** Sends calls until one has found others behind it in its child, and gives its id. */
-    async provoke(how: 'wait' | 'exit' | 'pass'): Promise<number> {
+    provoke: async (how: 'wait' | 'exit' | 'pass'): Promise<number> => {
       const isChosen = (): boolean => existsSync(join(rig.folder, how))
       while (!isChosen()) {
         await sendBatch(how)

@@ -1,5 +1,4 @@
 import type { AheadCall, AheadSender, SettledEnd } from '@celeriac/queue/worker'
-import type { CeleryChild } from './celery-child.ts'
 import { mostTickets } from './child-inbox.ts'
 
 /** Longer calls would gain less than a tenth. */
@@ -12,14 +11,24 @@ const mostAhead = mostTickets / 2
 /** A large call that is taken back was copied in vain. */
 const largestBytes = 262_144
 
+interface BusyChild {
+  readonly ends: number
+  readonly ahead: readonly unknown[]
+  readonly lastTask: string | undefined
+  sendAhead(call: AheadCall): boolean
+  takeBack(): boolean
+  /** Takes no more calls until the running one has ended, and gives back those that wait. */
+  stall(): void
+}
+
 /** Gives short calls to busy children, so that none idles while Node.js settles its last call and sends the next. */
 export class SendAhead implements AheadSender {
-  readonly children = new Set<CeleryChild>()
+  readonly children = new Set<BusyChild>()
   /** The child whose next call is being started. No other may take that call. */
-  heir: CeleryChild | null = null
+  heir: BusyChild | null = null
   readonly #scores = new Map<string, number>()
   readonly #maxTasks: number
-  readonly #seenEnds = new WeakMap<CeleryChild, number>()
+  readonly #seenEnds = new WeakMap<BusyChild, number>()
   #timer: NodeJS.Timeout | undefined
 
   constructor(maxTasksPerChild: number | null) {
@@ -34,7 +43,7 @@ export class SendAhead implements AheadSender {
   }
 
   send(call: AheadCall): boolean {
-    let chosen: CeleryChild | undefined
+    let chosen: BusyChild | undefined
     for (const child of this.children)
       if (child.ahead.length < (chosen?.ahead.length ?? mostAhead) && this.#isQuick(child)) chosen = child
     if (chosen === undefined || call.delivery.body.length > largestBytes) return false
@@ -47,7 +56,7 @@ export class SendAhead implements AheadSender {
   }
 
   /** A call is sent only behind short ones, and only if the child will live to run it. */
-  #isQuick({ lastTask, ends, ahead }: CeleryChild): boolean {
+  #isQuick({ lastTask, ends, ahead }: BusyChild): boolean {
     if (lastTask === undefined || ends + ahead.length + 2 > this.#maxTasks) return false
     return (this.#scores.get(lastTask) ?? 0) > topScore / 2
   }

@@ -106,7 +106,8 @@ def copy_payload(message: Message) -> Any:
     args, kwargs, embed = message.payload
     if _IMMUTABLE.issuperset(map(type, (*args, *kwargs.values(), *(embed or {}).values()))):
         return args[:], kwargs.copy(), embed
-    return serialization.loads(message.body, message.content_type, message.content_encoding, accept=message.accept)
+    load: Any = serialization.loads
+    return load(message.body, message.content_type, message.content_encoding, accept=message.accept)
 
 
 def _reuse_payload(traced: tuple[Any, ...], message: Message) -> tuple[Any, ...]:
