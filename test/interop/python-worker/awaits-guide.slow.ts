@@ -1,4 +1,4 @@
-/** The `async def` task of docs/guide/celery.md, with real httpx and a mock of its API. */
+/** The `async def` task of docs/guide/celery.md, with real aiohttp and a mock of its API. */
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'

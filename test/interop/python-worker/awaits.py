@@ -243,7 +243,7 @@ def note_loop(**_):
 @app.task(name="use_others", bind=True)
 async def use_others(self):
     with contextlib.suppress(TypeError):
-        return total.apply([1], throw=True).get()
+        return total.apply([1], throw=True).result
     sent = await asyncio.to_thread(report.apply_async, task_id="from-thread")
     is_same_loop = gates["first loop"] is asyncio.get_running_loop()
     return [await total(1, 2), self.request.id, sent.id, is_same_loop]

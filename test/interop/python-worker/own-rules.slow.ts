@@ -59,3 +59,12 @@ test('a stock worker can share a queue that this worker has declared', async () 
   expect(texts).toContain('stock@test')
   expect(texts).toContain('ours@')
 }, 300_000)
+
+test('a late call whose retry cannot reach the broker returns to its queue, also with a key', async () => {
+  const { app, start } = await useProbes('redis')
+  await start()
+  for (const task of ['retry_in_outage', 'retry_in_outage_once']) {
+    const result = await app.sendTask(task)
+    expect(await result.get({ timeout: 45 })).toBe(1)
+  }
+}, 300_000)

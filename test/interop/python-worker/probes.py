@@ -10,6 +10,7 @@ import time
 
 from celery import bootsteps, chord
 from celery.worker.control import inspect_command
+from kombu.exceptions import OperationalError
 from shop import FOLDER, PREFIX, app
 
 from celeriac.history import install
@@ -20,6 +21,27 @@ install(app, prefix=PREFIX, record_calls=False)
 @inspect_command()
 def app_name(state):
     return state.app.main
+
+
+def retry_in_outage(self):
+    """The first retry finds the broker gone."""
+    if self.request.retries > 0:
+        return self.request.retries
+    mark, publish = FOLDER / f"outage-{self.request.id}", app.amqp.send_task_message
+
+    def refuse(*_, **__):
+        app.amqp.send_task_message = publish
+        mark.touch()
+        raise OperationalError("Connection refused")
+
+    if not mark.exists():
+        app.amqp.send_task_message = refuse
+    raise self.retry(countdown=0)
+
+
+for suffix, limits in {"": {}, "_once": {"unique": {"for": 0}}}.items():
+    options = {"bind": True, "acks_late": True, "celeriac": limits}
+    app.task(name=f"retry_in_outage{suffix}", **options)(retry_in_outage)
 
 
 @app.task(name="misbehave", celeraic={"rate": {"limit": "1/h"}})

@@ -141,7 +141,13 @@ class Liveness(bootsteps.StartStopStep):
         worker.timer.call_repeatedly(0.2, (FOLDER / "alive").touch, priority=10)
         # Celery has no hub with gevent.
         if POOL != "gevent":
-            worker.hub.call_later(0.1, note, "hub", "fired")
+            worker.hub.call_later(0.1, self.note_timer)
+
+    def note_timer(self):
+        """Only once, because a worker that is killed may or may not get this far."""
+        if not (FOLDER / "timer").exists():
+            note("hub", "fired")
+            (FOLDER / "timer").touch()
 
     def close(self, worker):
         note("worker step", "close")

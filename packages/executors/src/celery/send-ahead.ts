@@ -8,6 +8,8 @@ const topScore = 8
 /** A child that has ended no call between two looks has met a long one. */
 const lookMs = 5
 const mostAhead = mostTickets / 2
+/** A kill repeats a call that has started before its acknowledgement has left. With prefork, that is one for each child. */
+const mostAheadIfEarly = 1
 /** A large call that is taken back was copied in vain. */
 const largestBytes = 262_144
 
@@ -43,9 +45,10 @@ export class SendAhead implements AheadSender {
   }
 
   send(call: AheadCall): boolean {
+    const most = call.acksLate ? mostAhead : mostAheadIfEarly
     let chosen: BusyChild | undefined
     for (const child of this.children)
-      if (child.ahead.length < (chosen?.ahead.length ?? mostAhead) && this.#isQuick(child)) chosen = child
+      if (child.ahead.length < (chosen?.ahead.length ?? most) && this.#isQuick(child)) chosen = child
     if (chosen === undefined || call.delivery.body.length > largestBytes) return false
     this.#timer ??= setInterval(() => this.#look(), lookMs).unref()
     return chosen.sendAhead(call)

@@ -159,3 +159,10 @@ def test_the_calls_after_a_failed_chord_name_its_cause_and_none_of_its_values(er
     records = describe_unreached(group(a, chain(b, c)).set(chain=[dict(d)]), error)
     assert [(each["id"], each["name"]) for each in records] == [(f"id-{name}", name) for name in "abcd"]
     assert {each["exception_message"] for each in records} == {shown}
+
+
+@pytest.mark.parametrize("copy", ["s3cret%2Fab%2Bc+d%3D", "s3cret%2Fab%2Bc%20d%3D", "czNjcmV0L2FiK2MgZD0=", "zx81-tk"])
+def test_an_encoded_copy_of_a_secret_argument_is_masked(copy):
+    shown = display((), {"token": "s3cret/ab+c d=", "headers": {"Authorization": "Bearer zx81-tk"}})
+    assert shown.describe_log(f"GET /find/{copy}") == "GET /find/***"
+    assert shown.describe_failure(OSError(f"{copy} failed"), None)["exception_message"] == "*** failed"

@@ -5,9 +5,16 @@ import {
   toStorableText,
   type HistoryRecord,
 } from '@celeriac/contracts/task-messages'
-import { hideSecrets } from '@celeriac/core'
+import { hideSecrets, listBase64Spellings, listSpellings } from '@celeriac/core'
 import { maskKnownSecrets } from '@celeriac/runtime'
-import { findSecrets, isContainer, isMaskedKey, type SearchedCall, type Secrets } from './find-secrets.ts'
+import {
+  findSecrets,
+  isContainer,
+  isMaskedKey,
+  shortestValue,
+  type SearchedCall,
+  type Secrets,
+} from './find-secrets.ts'
 import type { HistoryPolicies, HistoryPolicy } from './history-options.ts'
 
 const reprOptions = { maxLength: 1_024, maxDepth: 6 }
@@ -16,6 +23,9 @@ const mostShownValues = 600
 /** This many values are searched for secrets. A message that is small enough to be stored has fewer than the second number. */
 const searchBudgets = { display: 10_000, message: historyLimits.messageBody }
 
+const shortestBase64 = 8
+
+const scheme = /^(Bearer|Basic|Token) /i
 const stackFrame = /^ +at .*:\d+:\d+\)?$/
 
 type FailureFields = Pick<HistoryRecord, 'exception_type' | 'exception_message' | 'traceback'>
@@ -27,6 +37,7 @@ export class CallDisplay {
   readonly #policy: HistoryPolicy
   #hidesOutput: boolean
   #room = 0
+  #spellings: readonly string[] | undefined
 
   constructor(
     call: SearchedCall,
@@ -155,13 +166,22 @@ export class CallDisplay {
   /** Masks before it cuts, or the start of a secret could be left. The result may be twice as long as what is shown. */
   #maskText(given: string, shownLength: number): string {
     let text = given
-    for (const secret of this.secrets.values) {
-      text = text.replaceAll(secret, maskedValue)
-      const escaped = secret.length < text.length ? JSON.stringify(secret).slice(1, -1) : secret
-      if (escaped !== secret) text = text.replaceAll(escaped, maskedValue)
-    }
+    for (const spelling of (this.#spellings ??= spell(this.secrets.values)))
+      text = text.replaceAll(spelling, maskedValue)
     return hideSecrets(maskKnownSecrets(text.slice(0, 2 * shownLength)))
   }
+}
+
+/** The longest come first, so that no part of one is left. A program may log a header's token by itself. */
+function spell(values: readonly string[]): readonly string[] {
+  const secrets = new Set(values.flatMap((value) => [value, value.replace(scheme, '')]))
+  const forms = [...secrets].flatMap((secret) => [
+    ...listSpellings(secret),
+    ...listBase64Spellings(secret).filter(({ length }) => length >= shortestBase64),
+  ])
+  return [...new Set(forms)]
+    .filter(({ length }) => length >= shortestValue)
+    .sort((a, b) => b.length - a.length)
 }
 
 const hasStack = (value: unknown): value is { stack: string } =>

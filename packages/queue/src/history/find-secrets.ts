@@ -17,7 +17,7 @@ export interface Secrets {
 
 const mostValues = 100
 /** Masking a shorter value everywhere would garble the text and hide nothing. */
-const shortestValue = 3
+export const shortestValue = 3
 const deepest = 100
 
 export const isContainer = (value: unknown): value is Readonly<Record<string, unknown>> =>

@@ -71,6 +71,7 @@ class Work:
     bytes: int = 0
     is_chain: bool = False
     stores: bool = False
+    acks_late: bool = False
     shares_backend: bool = False
     is_async: bool = False
 
@@ -79,9 +80,10 @@ class Work:
 TUNED = "--prefetch-multiplier 128"
 CASES = {
     "nothing": (
-        Work(),
+        Work(acks_late=True),
         {**prefork(TUNED), "dramatiq_1": dramatiq(1), "dramatiq_8": dramatiq(8)},
     ),
+    "early": (Work(), prefork(TUNED)),
     "defaults": (Work(0.5), prefork()),
     "gevent": (Work(seconds=0.1, shares_backend=True), greenlets()),
     "gevent-defaults": (Work(0.25, seconds=0.1), greenlets()),

@@ -30,7 +30,8 @@ if TURN["is_async"]:
         if mark:
             work.write_mark(mark)
 else:
-    task = app.task(name="work", ignore_result=not TURN["stores"])(work.work)
+    options = {"ignore_result": not TURN["stores"], "acks_late": TURN["acks_late"]}
+    task = app.task(name="work", **options)(work.work)
 
 
 @app.task(name="answer")

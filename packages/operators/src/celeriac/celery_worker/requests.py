@@ -29,6 +29,7 @@ from .endings import Ending, capture_error, unwrap_error
 from .keyed_calls import NOTE_HEADER, KeyedCall
 from .pools import name_pool
 from .shared_outcomes import answer_call
+from .unsent_retries import keep_unsent_retry
 
 logger = logging.getLogger("celery.worker.strategy")
 
@@ -93,6 +94,7 @@ class InPlacePool:
             return
         if failed:
             ending.error = unwrap_error(value)
+            keep_unsent_retry(ending)
         else:
             ending.result = value
         options["callback"]((failed, value, seconds))

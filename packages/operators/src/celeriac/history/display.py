@@ -6,8 +6,10 @@ import ast
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import cached_property
 
 from ..masking import MASK, hide_secrets
+from ..masking.spellings import list_base64_spellings, list_spellings
 from .find_secrets import LISTS, SHORTEST_VALUE, Call, find_secrets, is_masked_key
 from .policies import Policies, Policy
 from .records import BODY_LIMIT, NAME_LIMIT, TRACEBACK_LIMIT, VALUE_LIMIT, Record, cut, cut_middle
@@ -15,8 +17,10 @@ from .records import BODY_LIMIT, NAME_LIMIT, TRACEBACK_LIMIT, VALUE_LIMIT, Recor
 SHOWN_LENGTH = 1_024
 SHOWN_DEPTH = 6
 DISPLAY_BUDGET = 10_000
+SHORTEST_BASE64 = 8
 
 STACK_FRAME = re.compile(r'^  File "[^"\n]*", line \d+, in \S+$', re.MULTILINE)
+SCHEME = re.compile(r"^(?:Bearer|Basic|Token) ", re.IGNORECASE)
 KEY_IN_REPR = re.compile(r"""(?:['"]([^'"]{1,100})['"]: |\b(\w{1,100})=)""")
 
 
@@ -114,11 +118,17 @@ class CallDisplay:
 
     def _mask_text(self, text: str, limit: int | None = None) -> str:
         """The text beyond `limit` is dropped before the slower rules read it."""
-        for secret in self.secrets.values:
-            # The last form is that of Celery's saferepr.
-            for form in {secret, repr(secret)[1:-1], secret.replace("'", "\\'")}:
-                text = text.replace(form, MASK)
+        for spelling in self._spellings:
+            text = text.replace(spelling, MASK)
         return hide_secrets(self._masker.mask_text(text[:limit]))
+
+    @cached_property
+    def _spellings(self) -> list[str]:
+        """The longest come first, so that no part of one is left. A program may log a header's token by itself."""
+        secrets = {form for each in self.secrets.values for form in (each, SCHEME.sub("", each))}
+        plain = {form for each in secrets for form in (each, repr(each)[1:-1], *list_spellings(each))}
+        encoded = {form for each in secrets for form in list_base64_spellings(each) if len(form) >= SHORTEST_BASE64}
+        return sorted((form for form in plain | encoded if len(form) >= SHORTEST_VALUE), key=len, reverse=True)
 
     def _mask_cut_secrets(self, text: str) -> str:
         """Celery may have cut its repr in the middle of a secret."""

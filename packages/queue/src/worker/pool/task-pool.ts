@@ -60,6 +60,7 @@ export interface AheadCall {
   readonly name: string
   readonly delivery: Delivery
   readonly isUnread: boolean
+  readonly acksLate: boolean
   /** The child begins it. This leads to the pool's `run` at once. */
   start(): void
   /** The child will never begin it. */

@@ -21,6 +21,7 @@ export function sendAhead(sender: AheadSender, host: AheadHost): void {
       name: sent.name,
       delivery: sent.deliveries[0],
       isUnread: isUnread(sent.call),
+      acksLate: sent.task.options.acksLate !== false,
       start: () => host.start(sent),
       giveBack: () => {
         held.restore(sent)
