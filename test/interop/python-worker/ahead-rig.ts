@@ -6,7 +6,7 @@ import { usePools } from './pools-rig.ts'
 import { patiently } from './probe-rig.ts'
 
 /** The application of `ahead.py`. The ids of its calls are numbers, in the order of sending. */
-export async function useAhead(broker: BrokerKind) {
+export async function useAhead(broker: BrokerKind, task: 'early' | 'late') {
   const rig = await usePools(broker)
   const sent: string[] = []
   const readRuns = (): string[][] => {
@@ -17,7 +17,7 @@ export async function useAhead(broker: BrokerKind) {
   const listRun = (): string[] => readRuns().map(([id = '']) => id)
   const sendBatch = async (how: string): Promise<void> => {
     const ids = Array.from({ length: 200 }, () => String(sent.push(String(sent.length + 1))))
-    await Promise.all(ids.map((id) => rig.send(id, 'step', [how])))
+    await Promise.all(ids.map((id) => rig.send(id, task, [how])))
   }
   return {
     ...rig,

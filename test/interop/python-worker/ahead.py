@@ -24,7 +24,7 @@ def count_calls_behind():
 
 
 def is_chosen(how):
-    if (FOLDER / how).exists() or count_calls_behind() < 3:
+    if (FOLDER / how).exists() or count_calls_behind() == 0:
         return False
     try:
         (FOLDER / how).mkdir()
@@ -33,7 +33,6 @@ def is_chosen(how):
     return True
 
 
-@app.task(name="step", bind=True, ignore_result=True)
 def step(self, how):
     with open(FOLDER / "steps", "a") as file:
         file.write(f"{self.request.id} {os.getpid()}\n")
@@ -44,3 +43,7 @@ def step(self, how):
         os._exit(1)
     while how == "wait" and not (FOLDER / "go").exists():
         time.sleep(0.02)
+
+
+for name in ("early", "late"):
+    app.task(name=name, bind=True, ignore_result=True, acks_late=name == "late")(step)

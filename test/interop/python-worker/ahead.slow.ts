@@ -3,7 +3,7 @@ import { useAhead } from './ahead-rig.ts'
 
 describe.each(['rabbitmq', 'redis'] as const)('a call that was sent ahead, on %s', (broker) => {
   test('can be revoked', async () => {
-    const { app, start, provoke, expectEachOnce, letGo } = await useAhead(broker)
+    const { app, start, provoke, expectEachOnce, letGo } = await useAhead(broker, 'early')
     await start('-c', '1')
     const next = String((await provoke('wait')) + 1)
     await app.control.revoke(next)
@@ -13,7 +13,7 @@ describe.each(['rabbitmq', 'redis'] as const)('a call that was sent ahead, on %s
   }, 300_000)
 
   test('is not acknowledged, so it outlives a killed worker', async () => {
-    const { app, start, provoke, expectEachOnce } = await useAhead(broker)
+    const { app, start, provoke, expectEachOnce } = await useAhead(broker, 'early')
     const worker = await start('-c', '1')
     await provoke('wait')
     // The worker has then acknowledged the calls that have begun.
@@ -24,7 +24,7 @@ describe.each(['rabbitmq', 'redis'] as const)('a call that was sent ahead, on %s
   }, 300_000)
 
   test('runs once through warm stops', async () => {
-    const { start, provoke, sendBatch, expectEachOnce } = await useAhead(broker)
+    const { start, provoke, sendBatch, expectEachOnce } = await useAhead(broker, 'late')
     const worker = await start('-c', '2')
     await provoke('pass')
     for (let batch = 0; batch < 10; batch++) await sendBatch('pass')
@@ -35,7 +35,7 @@ describe.each(['rabbitmq', 'redis'] as const)('a call that was sent ahead, on %s
   }, 300_000)
 
   test('does not keep a child beyond its number of calls', async () => {
-    const { start, provoke, expectEachOnce, readRuns } = await useAhead(broker)
+    const { start, provoke, expectEachOnce, readRuns } = await useAhead(broker, 'late')
     await start('-c', '2', '--max-tasks-per-child', '90')
     await provoke('pass')
     await expectEachOnce()

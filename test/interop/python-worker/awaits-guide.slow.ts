@@ -27,7 +27,7 @@ async function startCrm() {
       open.set(customer, (open.get(customer) ?? 0) - 1)
       if (isFirst && page === 2) response.writeHead(429, { 'retry-after': '1' }).end()
       else if (isFirst && page === 3) response.destroy()
-      else response.end(JSON.stringify([customer, page]))
+      else response.setHeader('content-type', 'application/json').end(JSON.stringify([customer, page]))
     })
     if (++crm.requests >= 2 * customers) for (const answer of held.splice(0)) answer()
   })

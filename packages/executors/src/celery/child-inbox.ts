@@ -24,14 +24,13 @@ export class ChildInbox {
     unlinkSync(path)
   }
 
-  /** Adds a call, which leaves together with those that follow at once. Gives its ticket. */
+  /** Adds a call, which leaves with the others of this turn of the event loop. Gives its ticket. */
   add(encode: (ticket: number) => readonly Uint8Array[]): number {
     const ticket = (this.#lastTicket + 1) % 2 ** 32
     const frame = encode(ticket)
     this.#lastTicket = ticket
     this.#tickets.writeUInt32BE(ticket, this.#frames.length * ticketBytes)
-    // The broker's client needs two turns to write the acknowledgement of the call before, which should leave first.
-    if (this.#frames.push(frame) === 1) setImmediate(() => setImmediate(this.flush))
+    if (this.#frames.push(frame) === 1) setImmediate(this.flush)
     return ticket
   }
 

@@ -8,7 +8,7 @@ const topScore = 8
 /** A child that has ended no call between two looks has met a long one. */
 const lookMs = 5
 const mostAhead = mostTickets / 2
-/** A kill repeats a call that has started before its acknowledgement has left. With prefork, that is one for each child. */
+/** A kill repeats each call that has started before its acknowledgement has left, and such a task may not expect that. */
 const mostAheadIfEarly = 1
 /** A large call that is taken back was copied in vain. */
 const largestBytes = 262_144
