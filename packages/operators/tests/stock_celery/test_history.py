@@ -161,8 +161,10 @@ def test_the_calls_after_a_failed_chord_name_its_cause_and_none_of_its_values(er
     assert {each["exception_message"] for each in records} == {shown}
 
 
-@pytest.mark.parametrize("copy", ["s3cret%2Fab%2Bc+d%3D", "s3cret%2Fab%2Bc%20d%3D", "czNjcmV0L2FiK2MgZD0=", "zx81-tk"])
+@pytest.mark.parametrize(
+    "copy", ["s3cret%2Fab%2Bc+d%3D", "s3cret%2Fab%2Bc%20d%3D", "czNjcmV0L2FiK2MgZD0=", "zx81-token"]
+)
 def test_an_encoded_copy_of_a_secret_argument_is_masked(copy):
-    shown = display((), {"token": "s3cret/ab+c d=", "headers": {"Authorization": "Bearer zx81-tk"}})
+    shown = display((), {"token": "s3cret/ab+c d=", "login": "Bearer zx81-token"})
     assert shown.describe_log(f"GET /find/{copy}") == "GET /find/***"
     assert shown.describe_failure(OSError(f"{copy} failed"), None)["exception_message"] == "*** failed"

@@ -166,8 +166,8 @@ export class CallDisplay {
   /** Masks before it cuts, or the start of a secret could be left. The result may be twice as long as what is shown. */
   #maskText(given: string, shownLength: number): string {
     let text = given
-    for (const spelling of (this.#spellings ??= spell(this.secrets.values)))
-      text = text.replaceAll(spelling, maskedValue)
+    this.#spellings ??= spell(this.secrets.values)
+    for (const spelling of this.#spellings) text = text.replaceAll(spelling, maskedValue)
     return hideSecrets(maskKnownSecrets(text.slice(0, 2 * shownLength)))
   }
 }

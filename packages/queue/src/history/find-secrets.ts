@@ -72,6 +72,9 @@ const hasEngineRepr = (call: SearchedCall): boolean =>
 export const isOperatorCall = ({ errbacks }: Pick<TaskCall, 'errbacks'>): boolean =>
   [errbacks].flat().some((errback) => isContainer(errback) && errback['task'] === taskFailedName)
 
+const isBearerToken = (value: unknown): boolean =>
+  typeof value === 'string' && /^Bearer [\w.~+/=-]{8,}$/.test(value)
+
 class Search {
   readonly values = new Set<string>()
   hasRedacted = false
@@ -95,7 +98,7 @@ class Search {
   visit(value: unknown, depth: number, isSecret: boolean): void {
     if (--this.#budget < 0 || depth > deepest) this.isExhausted = true
     if (this.isExhausted) return
-    if (!isContainer(value)) return isSecret ? this.#collect(value) : undefined
+    if (!isContainer(value)) return isSecret || isBearerToken(value) ? this.#collect(value) : undefined
     if (Array.isArray(value)) {
       for (let index = 0; index < value.length && this.#budget >= 0; index++)
         this.visit(value[index], depth + 1, isSecret)

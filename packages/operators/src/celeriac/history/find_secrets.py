@@ -17,6 +17,7 @@ LISTS = (list, tuple, set, frozenset)
 MOST_VALUES = 100
 SHORTEST_VALUE = 3  # Masking a shorter value everywhere would garble the text and hide nothing.
 DEEPEST = 100
+BEARER_TOKEN = re.compile(r"Bearer [\w.~+/=-]{8,}")
 
 
 @dataclass(frozen=True)
@@ -73,6 +74,10 @@ def _has_engine_repr(call: Call) -> bool:
     )
 
 
+def _is_bearer_token(value: object) -> bool:
+    return isinstance(value, str) and BEARER_TOKEN.fullmatch(value) is not None
+
+
 class _Search:
     def __init__(self, policy: Policy, policies: Policies, budget: int) -> None:
         self.values: set[str] = set()
@@ -97,7 +102,9 @@ class _Search:
                 if self.budget < 0:
                     return
                 self.visit(item, depth + 1, is_secret=is_secret)
-        elif is_secret and isinstance(value, str | bytes | int | float | Decimal | UUID | date):
+        elif (is_secret or _is_bearer_token(value)) and isinstance(
+            value, str | bytes | int | float | Decimal | UUID | date
+        ):
             text = value.decode(errors="replace") if isinstance(value, bytes) else str(value)
             if not isinstance(value, bool) and len(text) >= SHORTEST_VALUE and len(self.values) <= MOST_VALUES:
                 self.values.add(text)
