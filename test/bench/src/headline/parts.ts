@@ -49,27 +49,6 @@ const tasks: Part = {
   ],
 }
 
-const pythonTasks = (broker: 'RabbitMQ' | 'Redis'): Part => ({
-  program: 'python-tasks',
-  options: { broker: broker.toLowerCase(), only: 'nothing,defaults', trips: 500, rounds: 3 },
-  quick: { calls: 400, trips: 20 },
-  readRows(lines) {
-    const findLine = (figure: string) => ({ figure, case: figure === 'calls_per_s' ? 'nothing' : 'defaults' })
-    const compare = (workload: string, better: Row['better'], figure: string): Row => ({
-      workload,
-      peer: 'Celery, prefork',
-      better,
-      ours: readRounds(lines, findLine(figure), 'celeriac_rounds'),
-      theirs: readRounds(lines, findLine(figure), 'prefork_rounds'),
-    })
-    return [
-      compare(`Python calls/s on ${broker}, two children`, 'higher', 'calls_per_s'),
-      compare(`A Python call's round trip on ${broker}, p50 in ms`, 'lower', 'round_trip_ms'),
-      compare(`Memory of the Python worker on ${broker}, MiB`, 'lower', 'memory_mib'),
-    ]
-  },
-})
-
 const predict: Part = {
   program: 'predict',
   options: { only: 'celeriac_amqp,fastapi', models: 'lr', seconds: 5, rounds: 5 },
@@ -183,13 +162,4 @@ const training: Part = {
     }),
 }
 
-export const parts: readonly Part[] = [
-  tasks,
-  pythonTasks('RabbitMQ'),
-  pythonTasks('Redis'),
-  predict,
-  engine,
-  chain,
-  fiveOperators,
-  training,
-]
+export const parts: readonly Part[] = [tasks, predict, engine, chain, fiveOperators, training]

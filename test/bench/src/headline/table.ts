@@ -57,7 +57,6 @@ export const renderTable = (rows: readonly Row[]): string =>
 const summarized: Readonly<Record<string, readonly [label: string, win: string, loss: string]>> = {
   'No-op calls/s on RabbitMQ, one worker': ['Tasks on RabbitMQ', 'faster', 'slower'],
   'No-op calls/s on Redis, one worker': ['Tasks on Redis', 'faster', 'slower'],
-  'Python calls/s on RabbitMQ, two children': ['Python tasks on RabbitMQ', 'faster', 'slower'],
   'Single-row predictions/s': ['Predictions under load', 'faster', 'slower'],
   'A Python operator in a chain, ms': ['A chain of Python operators', 'faster', 'slower'],
   'Upload 5 million rows and train, s': ['Training on 5 million rows', 'faster', 'slower'],
