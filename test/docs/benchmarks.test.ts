@@ -26,9 +26,9 @@ test('every ratio is the quotient of the two figures beside it', () => {
 const readHeadline = (page: string) =>
   /<!-- headline -->.*<!-- \/headline -->/s.exec(readFileSync(join(root, page), 'utf8'))?.[0]
 
-test("the README's seven figures are those of the benchmarks", () => {
+test("the README's six figures are those of the benchmarks", () => {
   const readRows = (table: string) => table.replaceAll(/ +/g, ' ').match(/^\| \w.*/gm)
   const shown = readRows(readHeadline('README.md'))
   expect(shown).toEqual(readRows(summarizeTable(readHeadline('docs/benchmarks.md'))))
-  expect(shown).toHaveLength(8)
+  expect(shown).toHaveLength(7)
 })
