@@ -26,8 +26,13 @@ async function addEditor(admin: ApiClient, team: string): Promise<string> {
   return (await admin.json<{ token: string }>('POST', '/api/v1/auth/login', user)).token
 }
 
-const findFailure = async (api: ApiClient, id: string, query = '') =>
-  (await api.json('GET', `/api/v1/attention${query}`)).items.find((item) => item.run_id === id)
+/** On a busy machine, a source of the list may not answer in time. The list then says so, and is read again. */
+const findFailure = (api: ApiClient, id: string, query = '') =>
+  until(async () => {
+    const { items, unknown } = await api.json('GET', `/api/v1/attention${query}`)
+    expect(unknown.filter(({ source }) => source === 'runs')).toEqual([])
+    return items.find((item) => item.run_id === id)
+  })
 
 /** Two teams, a renamed and archived DAG of one of them, a dry run and an acknowledged failure. */
 export const catalog: Scenario = {
