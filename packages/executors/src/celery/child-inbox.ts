@@ -45,7 +45,7 @@ export class ChildInbox {
     writeSync(this.#pipe, this.#tickets, 0, frames.length * ticketBytes)
   }
 
-  /** Makes sure that the call with this ticket has left, but lets later ones wait for company. */
+  /** Sends the batch at once if it begins with this ticket. */
   flushUpTo(ticket: number): void {
     if (this.#frames.length > 0 && this.#tickets.readUInt32BE(0) === ticket) this.flush()
   }

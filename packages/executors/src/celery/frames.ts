@@ -116,7 +116,7 @@ const typeTag = Buffer.from('"__type__"')
 export function encodeCall(frame: object, delivery: Delivery): readonly Uint8Array[] {
   const fields = Object.assign({ message: describeMessage(delivery), raw_bytes: delivery.body.length }, frame)
   const head = encodeFrame(fields)
-  // Python looks for kombu's tagged values only if it is told to.
+  // Without this flag, Python skips its search for kombu's tagged values.
   const marked = head.includes(typeTag) ? encodeFrame({ ...fields, hasTypes: true }) : head
   return delivery.body.length > copiedBytes
     ? [marked, delivery.body]

@@ -25,7 +25,7 @@ export function sendAhead(sender: AheadSender, host: AheadHost): void {
       start: () => host.start(sent),
       giveBack: () => {
         held.restore(sent)
-        // Whoever has recalled it may be about to revoke or return it.
+        // The slots are filled later, so that the call can first be revoked or returned.
         queueMicrotask(() => host.pump())
       },
     })
